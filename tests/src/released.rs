@@ -8,8 +8,10 @@
 //! - [`record_components`] and [`check_components`] cover what the program makes of components without a node.
 //! - [`record_stored`] and [`check_stored`] cover a node with an object store, and proof files.
 //! - [`record_sealed`] and [`SealedNode`] cover sealed tasks, claims and the Poseidon transcript.
+//! - [`Caller::record_applied`] and [`Caller::apply`] cover the file of `aureole apply`, and spare circuits.
 //! - [`lost()`] is the one comparison: everything in the old document is still in the new one.
 
+mod applied;
 mod components;
 mod ethereum;
 mod facts;

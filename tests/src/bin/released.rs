@@ -36,9 +36,18 @@ async fn main() -> anyhow::Result<()> {
             "components" => components(&file).await?,
             "store" => stored(&file).await?,
             "sealed" => sealed(&file).await?,
-            "node" => node(&file).await?,
+            "node" => {
+                node(&file, async |admin, kept, data| {
+                    import_ceremony(&data.join("params"))?;
+                    admin.prove_for_ethereum(kept).await
+                })
+                .await?
+            }
+            "applied" => node(&file, async |admin, kept, _| admin.record_applied(kept)).await?,
             "cluster" => cluster(&file).await?,
-            _ => bail!("unknown archive `{name}`: give components, store, sealed, node or cluster"),
+            _ => bail!(
+                "unknown archive `{name}`: give components, store, sealed, node, applied or cluster"
+            ),
         }
     }
     let mut interfaces = of_sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join(".."))?;
@@ -74,8 +83,11 @@ async fn sealed(out: &Path) -> anyhow::Result<()> {
     kept.pack(out)
 }
 
-/// Writes the data of a node on its own.
-async fn node(out: &Path) -> anyhow::Result<()> {
+/// Writes the data of a node on its own. `more` adds to it, and gets the archive's folder and the node's.
+async fn node(
+    out: &Path,
+    more: impl AsyncFn(&Caller, &Path, &Path) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
     let kept = ReleasedData::new().await?;
     let config = format!("{NODE}{WEBHOOKS}");
     let mut node = Node::start_with(Options {
@@ -83,14 +95,13 @@ async fn node(out: &Path) -> anyhow::Result<()> {
         first_key: true,
         ..Options::default()
     })?;
-    import_ceremony(&node.data_dir().join("params"))?;
     let key = fs::read_to_string(node.data_dir().join("admin.key"))?;
     let admin = Caller {
         url: node.url().to_owned(),
         key: key.trim().to_owned(),
     };
     let secrets = admin.remember().await?;
-    admin.prove_for_ethereum(kept.path()).await?;
+    more(&admin, kept.path(), &node.data_dir()).await?;
     let snapshot = node.data_dir().join(SNAPSHOT);
     admin.change_until(|| snapshot.is_file()).await?;
     admin.write_down(&secrets, kept.path()).await?;

@@ -43,6 +43,7 @@ release!(of_646502ce: a_node_opens, a_cluster_opens);
 release!(of_0672a703: a_node_opens, a_cluster_opens, digests_bundles_and_contracts_stay);
 release!(of_9baaa238: a_node_opens, a_cluster_opens, digests_bundles_and_contracts_stay, objects_bills_and_proof_files_open);
 release!(of_f00ce4e5: sealed_tasks_and_claims_open_and_midnight_gets_a_proof);
+release!(of_108a77f7: a_node_opens_and_its_file_of_apply_still_applies);
 
 async fn sealed_tasks_and_claims_open_and_midnight_gets_a_proof(
     release: &Path,
@@ -64,6 +65,38 @@ async fn objects_bills_and_proof_files_open(release: &Path) -> anyhow::Result<()
 
 async fn a_node_opens(release: &Path) -> anyhow::Result<()> {
     let kept = ReleasedData::open(&release.join("node.tar.xz")).await?;
+    reopened(&kept).await.map(drop)
+}
+
+async fn a_node_opens_and_its_file_of_apply_still_applies(release: &Path) -> anyhow::Result<()> {
+    let kept = ReleasedData::open(&release.join("applied.tar.xz")).await?;
+    let (upgraded, new) = (reopened(&kept).await?, Node::start()?);
+    let old_key = fs::read_to_string(kept.path().join("apply.key"))?;
+    let apply = |node: &Node, key: &str| {
+        Caller {
+            url: node.url().to_owned(),
+            key: key.to_owned(),
+        }
+        .apply(kept.path())
+    };
+    let keys = |report: Value| -> Vec<String> {
+        let text = report.to_string();
+        let keys = text.split("its verifying key is ").skip(1);
+        keys.map(|rest| rest.chars().take(64).collect()).collect()
+    };
+    let before = keys(kept.document("applied.json")?);
+    assert_eq!(before.len(), 2);
+    assert_eq!(keys(apply(&new, aureole_tests::KEY)?), before);
+    let again = apply(&upgraded, &old_key)?.to_string();
+    assert!(
+        !again.contains("prepare"),
+        "a declared circuit was lost: {again}"
+    );
+    Ok(())
+}
+
+/// Starts this build on a released node's data, and checks that all of it is there.
+async fn reopened(kept: &ReleasedData) -> anyhow::Result<Node> {
     // A new node gives its place to the old one.
     let mut node = Node::start_with(Options {
         config: fs::read_to_string(kept.path().join("node.toml"))?,
@@ -77,8 +110,8 @@ async fn a_node_opens(release: &Path) -> anyhow::Result<()> {
     kept.put_back(data.parent().context("the data stand in no folder")?, None)?;
     share_code(&data)?;
     node.restart()?;
-    all_is_there(&kept, node.url()).await?;
-    Ok(())
+    all_is_there(kept, node.url()).await?;
+    Ok(node)
 }
 
 async fn a_cluster_opens(release: &Path) -> anyhow::Result<()> {

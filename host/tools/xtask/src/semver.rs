@@ -13,13 +13,19 @@ use anyhow::{Context as _, ensure};
 use crate::shell;
 
 /// The newest release.
-const RELEASE: &str = "f00ce4e5";
+const RELEASE: &str = "108a77f7";
 
 /// It must read the JSON of the toolchain in `rust-toolchain.toml`.
 const TOOL: &str = "cargo-semver-checks@0.51.0";
 
 /// Crates below these folders are parts of the program or of its tests. `docs/architecture.md` says so to users.
-const INTERNAL: [&str; 3] = ["host/cluster", "host/tools", "tests"];
+const INTERNAL: [&str; 5] = [
+    "host/cluster",
+    "host/json",
+    "host/prove/wasm",
+    "host/tools",
+    "tests",
+];
 
 /// JSON is an unstable output. If rustc saw this variable too, cargo would compile all dependencies again.
 const RUSTDOC: &str = "#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc \"$@\" -Zunstable-options --output-format=json \
