@@ -7,6 +7,7 @@ mod encoded;
 mod handover;
 mod host;
 mod pieces;
+mod prefault;
 
 use std::{
     sync::Arc,

@@ -110,7 +110,7 @@ impl std::fmt::Debug for Sandbox {
     }
 }
 
-/// Compiled code is taken for what it says it is. Other unsafe code is in `plugin/handover.rs` only.
+/// Compiled code is taken for what it says it is. Other unsafe code is in `plugin/handover.rs` and `plugin/prefault.rs`.
 #[expect(unsafe_code, reason = "there is no safe way to load compiled code")]
 fn deserialize(engine: &Engine, trusted: &Trusted) -> Result<Component, Error> {
     // SAFETY: a `Trusted` comes from `CodeCache` only: it was compiled by this node, and read

@@ -81,7 +81,7 @@ pub(super) fn call(
     functions: &Functions,
     instance: &Instance,
     store: &mut Store<Host>,
-    arguments: (&str, &str, &Challenges),
+    (params, input, challenges): (&str, &str, &Challenges),
     taker: Option<Taker>,
 ) -> Result<Result<(Witness, Option<usize>), PluginError>> {
     let plugin = match functions {
@@ -92,6 +92,11 @@ pub(super) fn call(
     let witness = plugin
         .and_then(|plugin| instance.get_export_index(&mut *store, Some(&plugin), "witness"))
         .ok_or_else(|| Error::msg("the plugin has no function for its witness"))?;
+    let arguments = (
+        store.data().limiter.prefault.locator(params),
+        input,
+        challenges,
+    );
     TAKER.set(taker);
     let answer = match functions {
         // Its circuits have one phase.
@@ -110,6 +115,8 @@ pub(super) fn call(
     };
     // Still there if the plugin gave no witness.
     drop(TAKER.take());
+    // Its thread must end before the memory goes back to the pool.
+    drop(std::mem::take(&mut store.data_mut().limiter.prefault));
     answer
 }
 

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use wasmtime::ResourceLimiter;
 
-use super::{bindings::Level, classify::LimitHit};
+use super::{bindings::Level, classify::LimitHit, prefault::Prefault};
 use crate::limits::{Limits, TEXT_BYTES};
 
 /// A store's data.
@@ -19,6 +19,7 @@ pub(crate) struct Limiter {
     table_limit: u64,
     /// Most bytes any memory had.
     pub(super) memory_bytes: u64,
+    pub(super) prefault: Prefault,
 }
 
 /// The log of one call while it runs.
@@ -74,6 +75,7 @@ impl Host {
                 memory_limit: limits.memory_bytes,
                 table_limit: limits.table_elements.into(),
                 memory_bytes: 0,
+                prefault: Prefault::default(),
             },
             log: LogBook {
                 log: Log::default(),
@@ -92,7 +94,7 @@ impl Host {
 impl ResourceLimiter for Limiter {
     fn memory_growing(
         &mut self,
-        _current: usize,
+        current: usize,
         desired: usize,
         _maximum: Option<usize>,
     ) -> wasmtime::Result<bool> {
@@ -101,6 +103,7 @@ impl ResourceLimiter for Limiter {
             return Err(LimitHit::Memory { asked }.into());
         }
         self.memory_bytes = self.memory_bytes.max(asked);
+        self.prefault.grows(current..desired);
         Ok(true)
     }
 

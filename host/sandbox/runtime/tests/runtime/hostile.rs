@@ -506,3 +506,31 @@ fn a_sandbox_that_the_machine_cannot_hold_is_refused() {
     assert_eq!(error.code(), "sandbox.failed");
     assert!(error.is_retryable());
 }
+
+#[test]
+fn pages_that_are_prepared_for_a_witness_are_zero_keep_its_writes_and_end_with_its_memory() {
+    // Grows by 32 MiB, and marks each page that it has found empty. With an input it then reads past the end.
+    let witness = "(drop (memory.grow (i32.const 512)))
+        (call $mark (i32.const 0)) (call $mark (i32.const 7))
+        (if (local.get 3) (then (drop (i32.load (i32.const 33685504))))) i32.const 1920";
+    let extra = "(func $mark (param $expected i32) (local $at i32)
+        (local.set $at (i32.const 131072))
+        (loop $pages
+            (if (i32.ne (i32.load (local.get $at)) (local.get $expected)) (then unreachable))
+            (i32.store (local.get $at) (i32.const 7))
+            (local.set $at (i32.add (local.get $at) (i32.const 4096)))
+            (br_if $pages (i32.lt_u (local.get $at) (i32.const 33685504)))))";
+    let parts = Parts {
+        witness,
+        extra,
+        ..Parts::default()
+    };
+    let code = crate::fixture::trusted(&parts.build()).unwrap();
+    // With one slot, each call gets the addresses of the one before.
+    let sandbox = aureole_runtime::Sandbox::new(Default::default()).unwrap();
+    let plugin = sandbox.load(&code).unwrap();
+    for _ in 0..3 {
+        plugin.witness("", "").unwrap();
+        assert_eq!(plugin.witness("", "1").unwrap_err().code(), "plugin.trap");
+    }
+}
