@@ -21,6 +21,7 @@
 pub extern crate halo2_wrapped as halo2_axiom;
 
 mod compare;
+mod direct;
 mod foreign;
 #[cfg(not(feature = "pse"))]
 mod leaked;
@@ -169,6 +170,7 @@ pub fn from_axiom(value: AxiomFr) -> Fr {
 }
 
 /// The Montgomery form, which both fields keep.
+#[inline]
 fn montgomery(value: &AxiomFr) -> [u8; 32] {
     let mut bytes = [0; 32];
     let written = value.write_raw(&mut Limbs(bytes.as_chunks_mut().0.iter_mut()));

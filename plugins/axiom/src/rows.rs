@@ -20,6 +20,7 @@ use halo2_axiom::plonk as axiom;
 #[cfg(not(feature = "pse"))]
 use halo2_axiom::plonk::Error as ForkError;
 
+use crate::direct::Direct;
 #[cfg(not(feature = "pse"))]
 use crate::leaked::Leaked;
 #[cfg(feature = "pse")]
@@ -87,6 +88,8 @@ struct Nowhere;
 pub(crate) struct Forward<'a> {
     rows: &'a mut dyn Rows,
     columns: &'a Columns,
+    /// Only while a witness is recorded.
+    direct: Option<Direct>,
     /// The first thing that went wrong where halo2-axiom has no error.
     wrong: Option<Error>,
     region: u32,
@@ -257,6 +260,7 @@ impl<'a> Forward<'a> {
         Self {
             rows,
             columns,
+            direct: Direct::take(columns.advice.len()),
             wrong: None,
             region: 0,
             reads_back: true,
@@ -278,6 +282,20 @@ impl<'a> Forward<'a> {
     fn note(&mut self, done: Result) {
         if let Err(error) = done {
             self.wrong.get_or_insert(error);
+        }
+    }
+
+    /// Passes an advice cell on through `halo2_proofs`.
+    #[cfg(not(feature = "pse"))]
+    #[inline(never)]
+    fn advice(&mut self, column: usize, row: usize, value: Given<'_>) {
+        let written = match self.columns.advice.get(column) {
+            Some(column) => self.rows.advice(*column, row, value),
+            None => Err(Error::BoundsFailure),
+        };
+        self.note(written);
+        if value.is_none() && self.wrong.is_none() {
+            self.take(column, row);
         }
     }
 
@@ -375,15 +393,15 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
         V: FnOnce() -> AxiomValue<VR>,
         VR: Into<axiom::Assigned<AxiomFr>>,
     {
-        let column = self
-            .columns
-            .advice
-            .get(column.index())
-            .ok_or(ForkError::BoundsFailure)?;
-        let mut to = Some(to);
-        let written = self
-            .rows
-            .advice(*column, row, &mut || known(to.take()?()).map(Into::into));
+        let value = std::cell::LazyCell::new(|| known(to()).map(Into::into));
+        if let Some(direct) = &mut self.direct
+            && direct.append(column.index(), row, || Option::as_ref(&value))
+        {
+            return Ok(());
+        }
+        let column = self.columns.advice.get(column.index());
+        let column = column.ok_or(ForkError::BoundsFailure)?;
+        let written = self.rows.advice(*column, row, &mut || *value);
         self.note(written);
         Ok(())
     }
@@ -414,25 +432,21 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
     }
 
     #[cfg(not(feature = "pse"))]
+    #[inline]
     fn assign_advice<'v>(
         &mut self,
         column: axiom::Column<axiom::Advice>,
         row: usize,
         to: AxiomValue<axiom::Assigned<AxiomFr>>,
     ) -> AxiomValue<&'v axiom::Assigned<AxiomFr>> {
-        let value = known(to);
-
-        let written = match self.columns.advice.get(column.index()) {
-            Some(column) => self.rows.advice(*column, row, value.as_ref()),
-            None => Err(Error::BoundsFailure),
-        };
-        self.note(written);
-        match &value {
-            Some(value) if self.reads_back => return AxiomValue::known(self.leaked.get(value)),
-            None if self.wrong.is_none() => self.take(column.index(), row),
-            _ => {}
+        let (value, direct) = (known(to.as_ref()), self.direct.as_mut());
+        if !direct.is_some_and(|it| it.append(column.index(), row, || value)) {
+            self.advice(column.index(), row, value);
         }
-        AxiomValue::unknown()
+        match value {
+            Some(value) if self.reads_back => AxiomValue::known(self.leaked.get(value)),
+            _ => AxiomValue::unknown(),
+        }
     }
 
     #[cfg(not(feature = "pse"))]

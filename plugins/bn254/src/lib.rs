@@ -50,7 +50,7 @@ impl Fr {
 
     /// The canonical integer.
     const fn canonical(&self) -> Limbs {
-        limbs::multiply(self.0, [1, 0, 0, 0])
+        limbs::from_montgomery(self.0)
     }
 }
 

@@ -66,6 +66,15 @@ pub(super) const fn multiply(a: Limbs, b: Limbs) -> Limbs {
     reduce(multiply_limb(sum, a, b[3]))
 }
 
+/// `a / 2^256` modulo the modulus, for an `a` below the modulus. It takes half of the products of [`multiply`].
+pub(super) const fn from_montgomery(a: Limbs) -> Limbs {
+    let a = multiply_limb(a, [0; 4], 0);
+    let a = multiply_limb(a, [0; 4], 0);
+    let a = multiply_limb(a, [0; 4], 0);
+    // Each step keeps a value below the modulus, because it adds at most `2^64 - 1` times the modulus.
+    multiply_limb(a, [0; 4], 0)
+}
+
 /// `(sum + a * limb) / 2^64` modulo the modulus.
 ///
 /// `sum` and the result are below twice the modulus: `a * limb` and the multiple of the modulus that makes the

@@ -55,7 +55,7 @@ impl<P: Plugin> Guest for Component<P> {
 
     fn circuit(params: String) -> Result<types::Circuit, types::Error> {
         report_panics();
-        native::circuit::<P>(&params)
+        native::circuit_once::<P>(&params)
             .map(convert::circuit)
             .map_err(error)
     }

@@ -28,6 +28,9 @@ mod field;
 #[cfg(target_arch = "wasm32")]
 #[doc(hidden)]
 pub mod guest;
+#[cfg(any(target_arch = "wasm32", test))]
+#[doc(hidden)]
+pub mod heap;
 mod json;
 pub mod lean_imt;
 pub mod native;
@@ -35,6 +38,7 @@ mod over;
 pub mod phases;
 mod plugin;
 pub mod record;
+mod stage;
 pub mod wrapper;
 
 pub use aureole_ir as ir;

@@ -7,7 +7,7 @@ use ff::PrimeField;
 use halo2_proofs::dev::MockProver;
 use halo2_proofs::plonk::{self, ConstraintSystem};
 
-use crate::{AnyPlugin, Description, Plugin, Problem, describe, json, record, wrapper};
+use crate::{AnyPlugin, Description, Plugin, Problem, describe, json, record, stage, wrapper};
 
 /// Copies above which a circuit is recorded only once: a second time would take many seconds, in memory that the
 /// first has fragmented. If its layout changes, its witnesses fail their check.
@@ -120,6 +120,12 @@ pub fn circuit<P: AnyPlugin>(params_json: &str) -> Result<ir::Circuit, Error> {
     Ok(circuit)
 }
 
+/// Records the circuit once. A node calls the plugin twice, and compares.
+#[cfg(target_arch = "wasm32")]
+pub(crate) fn circuit_once<P: AnyPlugin>(params_json: &str) -> Result<ir::Circuit, Error> {
+    recorded::<P>(&params::<P>(params_json)?)
+}
+
 fn recorded<P: AnyPlugin>(params: &Params<P>) -> Result<ir::Circuit, Error> {
     let public_inputs = P::Plugin::public_inputs(params);
     for input in &public_inputs {
@@ -202,7 +208,8 @@ pub(crate) fn witness_in_pieces<P: AnyPlugin>(
     params_json: &str,
     input_json: &str,
 ) -> Result<record::WitnessInPieces, Error> {
-    let assigned = assign::<P>(params_json, input_json)?;
+    let (assigned, _stage) = stage::assign_for_witness(|| assign::<P>(params_json, input_json));
+    let assigned = assigned?;
     // Not before there is a circuit: its constructor may choose what `configure` makes.
     let configured = record::Configured::<P::Field, Circuit<P>>::new()?;
     let instance = assigned.instance(configured.instance_columns())?;

@@ -30,6 +30,8 @@ pub use debug::ParseError;
 use handles::Handles;
 use layout::Layout;
 use naming::Naming;
+#[doc(hidden)]
+pub use witness::Appender;
 use witness::Witness;
 
 /// Rows a recorder accepts when k is automatic. Parameters for more would take a day to make.

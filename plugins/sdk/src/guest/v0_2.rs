@@ -40,7 +40,7 @@ impl<P: AnyPlugin> Guest for Component<P> {
 
     fn circuit(params: String) -> Result<types::Circuit, shared::Error> {
         report_panics();
-        let recorded = native::circuit::<P>(&params).map_err(error)?;
+        let recorded = native::circuit_once::<P>(&params).map_err(error)?;
         if recorded.accumulator.is_some() {
             let message =
                 "the circuit has an accumulator, which this node cannot check: upgrade the node";

@@ -10,7 +10,7 @@ const PIECE_ENTRIES: usize = 1 << 12;
 impl<P: AnyPlugin> pieces::Guest for Component<P> {
     fn circuit(params: String) -> Result<pieces::RecordedCircuit, pieces::CircuitError> {
         report_panics();
-        let mut circuit = native::circuit::<P>(&params).map_err(|failure| match failure {
+        let mut circuit = native::circuit_once::<P>(&params).map_err(|failure| match failure {
             native::Error::Record(RecordError::Unsupported(reason)) => {
                 pieces::CircuitError::Unsupported(reason)
             }

@@ -1,10 +1,14 @@
 //! The recorder of a witness: what `create_proof` keeps.
 //!
-//! It runs once for each proof. A cell costs a binary search among the columns and one store.
+//! It runs once for each proof. A cell costs a binary search among the columns and one store. A wrapper of another
+//! halo2 knows its columns by number, and stores through an [`Appender`].
 //!
 //! A sandbox's memory only grows: every allocation counts until the call ends. So values are stored
 //! in blocks that never move, without room for the denominators that few of them have. The
 //! blocks are the pieces in which the witness leaves the sandbox.
+
+use std::cell::{Cell, RefCell};
+use std::rc::{Rc, Weak};
 
 use aureole_ir as ir;
 use halo2_proofs::{
@@ -26,32 +30,80 @@ pub(super) struct Witness<'a, F> {
     handles: &'a Handles,
     instance: &'a [Vec<F>],
     /// Column by column.
-    advice: Vec<Values<F>>,
+    advice: Rc<Columns>,
     /// For each column, whether it belongs to another phase than the one that is recorded.
     skipped: Vec<bool>,
     unknown: Option<(u32, u64)>,
 }
 
+type Columns = RefCell<Vec<Values>>;
+
+/// Appends values to the witness that is being recorded, without going through `halo2_proofs`.
+#[expect(missing_debug_implementations, reason = "it has private values")]
+pub struct Appender(Rc<Columns>);
+
+thread_local! {
+    /// The columns of the newest recorder, until an [`Appender`] takes them.
+    static RECORDED: Cell<Weak<Columns>> = const { Cell::new(Weak::new()) };
+}
+
 /// A column's values up to the last row assigned; rows never assigned are zero.
-struct Values<F> {
-    /// Numerators; all blocks but the last are full.
-    blocks: Vec<Vec<[u8; 32]>>,
+#[derive(Default)]
+struct Values {
+    /// The blocks of numerators before the last.
+    full: Vec<Vec<[u8; 32]>>,
+    last: Vec<[u8; 32]>,
     rows: usize,
     /// By row, in the order of assignment. The last entry for a row wins; it may say that the row
     /// has no denominator.
-    denominators: Vec<(u32, Option<F>)>,
+    denominators: Vec<(u32, Option<[u8; 32]>)>,
+}
+
+// === impl Appender ===
+
+impl Appender {
+    /// The way into the witness that is being recorded, if that has so many advice columns. Only the first caller gets
+    /// it, because any later one lays out another circuit.
+    #[must_use]
+    pub fn take(columns: usize) -> Option<Self> {
+        let advice = RECORDED.take().upgrade();
+        advice.filter(|it| it.borrow().len() == columns).map(Self)
+    }
+
+    /// Stores a value, given as the bytes of its integer, if this is the column's next row and its block has room.
+    /// Otherwise it returns false without asking for the value, and the cell must be assigned in the usual way.
+    #[inline]
+    pub fn append(
+        &self,
+        column: usize,
+        row: usize,
+        value: impl FnOnce() -> Option<[u8; 32]>,
+    ) -> bool {
+        // Only the recorder begins a block, so it has checked the column's phase and the limit on rows.
+        if let Some(values) = self.0.borrow_mut().get_mut(column)
+            && row == values.rows
+            && !row.is_multiple_of(BLOCK_ROWS)
+            && let Some(value) = value()
+        {
+            values.last.push(value);
+            values.rows += 1;
+            return true;
+        }
+        false
+    }
 }
 
 // === impl Witness ===
 
 impl<'a, F: CircuitField> Witness<'a, F> {
     pub(super) fn new(handles: &'a Handles, instance: &'a [Vec<F>], declared: &ir::Phases) -> Self {
+        let columns = (0..handles.advice_columns()).map(|_| Values::default());
+        let advice = Rc::new(RefCell::new(columns.collect()));
+        RECORDED.set(Rc::downgrade(&advice));
         Self {
             handles,
             instance,
-            advice: (0..handles.advice_columns())
-                .map(|_| Values::new())
-                .collect(),
+            advice,
             skipped: (0..handles.advice_columns())
                 .map(|column| declared.of_column(column) != phases::current())
                 .collect(),
@@ -70,16 +122,19 @@ impl<'a, F: CircuitField> Witness<'a, F> {
     /// The witness, still without public inputs.
     pub(super) fn finish(self) -> WitnessInPieces {
         let mut witness = ir::Witness {
-            advice_rows: Vec::with_capacity(self.advice.len()),
+            advice_rows: Vec::new(),
             advice_values: Vec::new(),
             denominators: Vec::new(),
             public_inputs: Vec::new(),
         };
-        for (column, mut values) in (0_u32..).zip(self.advice) {
+        for (column, mut values) in (0_u32..).zip(self.advice.take()) {
             // `ROWS_MAX` fits.
             witness.advice_rows.push(values.rows as u32);
-            let blocks = values.blocks.into_iter().map(Vec::into_flattened);
-            witness.advice_values.extend(blocks);
+            let blocks = values.full.into_iter().chain([values.last]);
+            let blocks = blocks.filter(|block| !block.is_empty());
+            witness
+                .advice_values
+                .extend(blocks.map(Vec::into_flattened));
             // Stable, so that the last of a row stays last.
             values.denominators.sort_by_key(|(row, _)| *row);
             let rows = values
@@ -90,7 +145,7 @@ impl<'a, F: CircuitField> Witness<'a, F> {
                     witness.denominators.push(ir::Denominator {
                         column,
                         row: *row,
-                        value: ir::FieldElement(value.to_repr()),
+                        value: ir::FieldElement(*value),
                     });
                 }
             }
@@ -101,21 +156,15 @@ impl<'a, F: CircuitField> Witness<'a, F> {
 
 // === impl Values ===
 
-impl<F: CircuitField> Values<F> {
-    fn new() -> Self {
-        Self {
-            blocks: Vec::new(),
-            rows: 0,
-            denominators: Vec::new(),
-        }
-    }
-
+impl Values {
     /// Assigns a row below `ROWS_MAX`.
-    fn set(&mut self, row: usize, value: Assigned<F>) {
+    fn set<F: CircuitField>(&mut self, row: usize, value: Assigned<F>) {
         let (numerator, denominator) = match value {
             Assigned::Zero => ([0; 32], None),
             Assigned::Trivial(value) => (value.to_repr(), None),
-            Assigned::Rational(numerator, denominator) => (numerator.to_repr(), Some(denominator)),
+            Assigned::Rational(numerator, denominator) => {
+                (numerator.to_repr(), Some(denominator.to_repr()))
+            }
         };
         // A row that was there may have had one.
         if denominator.is_some() || (row < self.rows && !self.denominators.is_empty()) {
@@ -126,21 +175,19 @@ impl<F: CircuitField> Values<F> {
         }
         if row == self.rows {
             self.push(numerator);
-        } else if let Some(block) = self.blocks.get_mut(row / BLOCK_ROWS)
-            && let Some(cell) = block.get_mut(row % BLOCK_ROWS)
-        {
-            *cell = numerator;
+        } else {
+            let block = self.full.get_mut(row / BLOCK_ROWS);
+            block.unwrap_or(&mut self.last)[row % BLOCK_ROWS] = numerator;
         }
     }
 
     fn push(&mut self, value: [u8; 32]) {
-        if self.rows == self.blocks.len() * BLOCK_ROWS {
-            self.blocks.push(Vec::with_capacity(BLOCK_ROWS));
+        if self.rows.is_multiple_of(BLOCK_ROWS) {
+            let full = std::mem::replace(&mut self.last, Vec::with_capacity(BLOCK_ROWS));
+            self.full.extend((self.rows > 0).then_some(full));
         }
-        if let Some(block) = self.blocks.last_mut() {
-            block.push(value);
-            self.rows += 1;
-        }
+        self.last.push(value);
+        self.rows += 1;
     }
 }
 
@@ -169,7 +216,8 @@ impl<F: CircuitField> Recorder<F> for Witness<'_, F> {
             self.unknown = Some((u32::try_from(index).unwrap_or(u32::MAX), row as u64));
             return Err(Error::Synthesis);
         };
-        let values = self.advice.get_mut(index).ok_or(Error::BoundsFailure)?;
+        let mut advice = self.advice.borrow_mut();
+        let values = advice.get_mut(index).ok_or(Error::BoundsFailure)?;
         values.set(row, value);
         Ok(())
     }
