@@ -3,7 +3,7 @@
 use std::{env, fmt::Write as _, fs, io, path::Path};
 
 /// Each source's name in the command, and its path from this folder.
-const SOURCES: [(&str, &str); 11] = [
+const SOURCES: [(&str, &str); 12] = [
     ("ir/src", "../../../plugins/ir/src"),
     ("kernels/build.rs", "../kernels/build.rs"),
     ("kernels/src", "../kernels/src"),
@@ -12,6 +12,7 @@ const SOURCES: [(&str, &str); 11] = [
     ("halo2_proofs", "../halo2/src"),
     ("halo2_gadgets", "hooks"),
     ("halo2-axiom", "../halo2-axiom/src"),
+    ("halo2-base", "halo2-base"),
     ("edits", "edits"),
     ("licences/LICENSE-APACHE", "../../../LICENSE-APACHE"),
     ("licences/LICENSE-MIT", "../../../LICENSE-MIT"),

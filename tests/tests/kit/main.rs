@@ -5,6 +5,7 @@
 //! where `cargo xtask plugins` has left their dependencies. So a build takes seconds, not minutes.
 
 mod author;
+mod base;
 mod beginning;
 mod digest;
 mod ethereum;

@@ -35,8 +35,15 @@ impl Findings {
                     project.record.allowed.contains(&patched.origin.spec()),
                 )?;
             }
+            let meant = project.halo2s(workspace);
             for [name, version, _] in workspace.lock.packages() {
-                if CRATES.contains(&&name[..]) && !project.record.is_meant(&name, &version) {
+                let is_meant = match &name[..] {
+                    "halo2-base" => meant
+                        .iter()
+                        .any(|it| it["name"] == name && it["version"] == version),
+                    _ => project.record.is_meant(&name, &version),
+                };
+                if CRATES.contains(&&name[..]) && !is_meant {
                     findings
                         .notes
                         .insert(format!("Left unpatched: {name} {version}."));

@@ -3,7 +3,7 @@
 use std::{fs, path::Path};
 
 use anyhow::{Result, bail, ensure};
-use aureole_releases::Sources;
+use aureole_releases::{Sources, edits::OTHER_BACKENDS};
 use serde_json::Value as Json;
 
 use crate::{
@@ -24,6 +24,19 @@ pub(crate) const RESTORE: &str =
 
 pub(crate) fn is_released(origin: &Origin, sources: &Files) -> bool {
     Sources::of(&origin.name, &origin.version, sources) == Sources::Released
+}
+
+/// Whether this is a halo2-base that our edits do not fit. It stays as it is, and its halo2 still gets our prover.
+pub(crate) fn is_other_base(workspace: &Workspace, package: &Json) -> bool {
+    let (name, version) = (text(package, "name"), text(package, "version"));
+    let features = workspace.graph.resolution(package, "features");
+    name == "halo2-base"
+        && (package["source"].is_null()
+            || OTHER_BACKENDS
+                .iter()
+                .any(|other| features.iter().any(|it| it == other))
+            || Sources::in_folder(name, version, folder_of(package)).ok()
+                != Some(Sources::Released))
 }
 
 /// Only the tests of `halo2_gadgets` read that data, and it is larger than all the rest.

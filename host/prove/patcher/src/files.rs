@@ -1,16 +1,13 @@
 //! Trees of files in memory: those that the command carries, and those on disk.
 
 use std::{
-    collections::BTreeMap,
     fs,
     path::{Component, Path, PathBuf},
 };
 
 use anyhow::{Context as _, Result};
+pub(crate) use aureole_releases::Files;
 use sha2::{Digest as _, Sha256};
-
-/// Contents by their path, which has `/` between its parts on every system.
-pub(crate) type Files = BTreeMap<String, Vec<u8>>;
 
 const CARRIED: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/sources.rs"));
 

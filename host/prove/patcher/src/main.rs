@@ -35,6 +35,7 @@ const FOLDER: &str = "aureole-patch";
 
 const USAGE: &str = "\
 Puts Aureole's prover into the halo2_proofs, halo2_gadgets or halo2-axiom of the workspace that you run it in.
+It also speeds up halo2-base.
 
 Usage:
   aureole-patch [OPTIONS]        patch the workspace, or update its patch

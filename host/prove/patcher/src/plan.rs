@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 use crate::{
     cargo::{Graph, text},
     copy,
-    edits::{CRATES, Edits},
+    edits::{CRATES, Edits, has_prover},
     files::{self, Files},
     manifests,
     origin::Patched,
@@ -131,7 +131,7 @@ impl<'a> Plan<'a> {
             mut sources,
             users,
         } = original;
-        let (edits, has_prover) = (Edits::of(&origin.name)?, origin.name != "halo2_gadgets");
+        let (edits, has_prover) = (Edits::of(&origin.name)?, has_prover(&origin.name));
         let (mut edited, diff) = edits.apply(&sources, &origin.version, verifier)?;
         let manifest =
             String::from_utf8_lossy(sources.get("Cargo.toml").context("it has no manifest")?);

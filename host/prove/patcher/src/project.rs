@@ -12,6 +12,7 @@ use serde_json::Value as Json;
 use crate::{
     FOLDER,
     cargo::{Graph, folder_of, text},
+    copy,
     files::{self, Files, joined, relative},
     record::{self, Origin, Record, Replaced},
     repository::Repository,
@@ -188,6 +189,7 @@ impl Project {
         let packages = workspace.graph.packages().iter();
         packages
             .filter(|it| self.record.is_meant(text(it, "name"), text(it, "version")))
+            .filter(|it| self.has(it) || !copy::is_other_base(workspace, it))
             .collect()
     }
 

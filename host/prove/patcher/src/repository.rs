@@ -202,7 +202,7 @@ fn is_unpatched(project: &Project, root: &Path) -> Result<bool, &'static str> {
         .packages();
     if !locked
         .iter()
-        .any(|[name, version, _]| project.record.is_meant(name, version))
+        .any(|[name, version, _]| name != "halo2-base" && project.record.is_meant(name, version))
     {
         return Ok(false);
     }

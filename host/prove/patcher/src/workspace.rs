@@ -12,6 +12,7 @@ use toml_edit::{DocumentMut, InlineTable, Item, Table, Value, value};
 
 use crate::{
     FOLDER,
+    edits::has_prover,
     files::{joined, relative},
     manifests::{OURS, plain_url, table},
     record::{Origin, Replaced},
@@ -218,7 +219,7 @@ impl Document {
             entry.extend((key != origin.name).then_some(("package", &origin.name)));
             entries[&key] = value(entry);
         }
-        if wanted.iter().any(|it| it.origin.name != "halo2_gadgets") {
+        if wanted.iter().any(|it| has_prover(&it.origin.name)) {
             self.optimise()?;
         }
         if folder == root.join(FOLDER) {

@@ -3,9 +3,14 @@
 //! The sources of a crate are its `build.rs` and the Rust files below `src`, with either kind of line ending. The
 //! manifest is left out, because cargo rewrites it for a registry. `digests.txt` has one digest for each release.
 
+pub mod edits;
+
 use std::{collections::BTreeMap, fs, io, path::Path};
 
 use sha2::{Digest as _, Sha256};
+
+/// Contents by their path, which has `/` between its parts on every system.
+pub type Files = BTreeMap<String, Vec<u8>>;
 
 /// How the sources of a crate compare with the release of its name and version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +36,7 @@ impl Sources {
 
     /// Compares a crate's files, each by its path with `/` from the crate's folder. Only the sources count.
     #[must_use]
-    pub fn of(name: &str, version: &str, files: &BTreeMap<String, Vec<u8>>) -> Self {
+    pub fn of(name: &str, version: &str, files: &Files) -> Self {
         let release = format!(" {name} {version}");
         let lines = include_str!("digests.txt").lines();
         let known: Vec<_> = lines.filter_map(|it| it.strip_suffix(&release)).collect();
@@ -50,7 +55,12 @@ fn is_source(path: &str) -> bool {
     path == "build.rs" || path.starts_with("src/") && path.ends_with(".rs") && !path.contains("/.")
 }
 
-fn read(folder: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
+/// Reads the sources of the crate in `folder`.
+///
+/// # Errors
+///
+/// As [`Sources::in_folder`].
+pub fn read(folder: &Path) -> io::Result<Files> {
     let (mut files, mut open) = (BTreeMap::new(), vec![String::new()]);
     let failed = |name: &str, error: io::Error| {
         let text = format!("cannot read {}: {error}", folder.join(name).display());
@@ -71,7 +81,7 @@ fn read(folder: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
     Ok(files)
 }
 
-fn digest(files: &BTreeMap<String, Vec<u8>>) -> String {
+fn digest(files: &Files) -> String {
     let sha256 = |text: String| -> String {
         let bytes = Sha256::digest(text).into_iter();
         bytes.map(|byte| format!("{byte:02x}")).collect()
@@ -92,7 +102,7 @@ mod tests {
     use super::*;
 
     /// The published `halo2_proofs` 0.4.2, as cargo unpacks it.
-    fn published() -> BTreeMap<String, Vec<u8>> {
+    fn published() -> Files {
         let user = tempfile::tempdir().unwrap();
         let manifest = "package.name = 'user'\nlib.path = 'lib.rs'\n\
                         dependencies.halo2_proofs = '=0.4.2'\n[workspace]";

@@ -5,11 +5,25 @@ use std::path::{Path, PathBuf};
 use crate::cargo::{asked, tool};
 use crate::error::Error;
 
-/// What a guest's release build differs in: one crate graph optimised as a whole and for size
-/// (3% slower, a third smaller, and the compiler's time at upload goes with size), nothing in it
-/// for a debugger, and no function names, which would be a quarter of it.
-const PROFILE: [&str; 6] = [
-    "profile.release.opt-level=\"s\"",
+/// What a plugin is optimised for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Goal {
+    Speed,
+    Size,
+}
+
+/// These crates do nothing for each cell. They stay small, because a node's time to compile a plugin grows with its size.
+const ALWAYS_SMALL: [&str; 5] = [
+    "schemars",
+    "serde",
+    "serde_core",
+    "serde_json",
+    "serde_path_to_error",
+];
+
+/// What a guest's release build differs in: one crate graph optimised as a whole, nothing in it for a debugger, and no
+/// function names, which would be a quarter of it.
+const PROFILE: [&str; 5] = [
     "profile.release.lto=\"fat\"",
     "profile.release.codegen-units=1",
     "profile.release.debug=false",
@@ -36,7 +50,7 @@ const DEPENDENCIES: [&str; 8] = [
 
 /// The profile of guests, as cargo's `--config` takes it. What a manifest says of a package by name
 /// comes before what is said of all, so the plugins are named too.
-pub(crate) fn profile<'a>(plugins: impl IntoIterator<Item = &'a str>) -> Vec<String> {
+pub(crate) fn profile<'a>(plugins: impl IntoIterator<Item = &'a str>, goal: Goal) -> Vec<String> {
     let named = plugins
         .into_iter()
         .map(|name| format!("profile.release.package.\"{name}\""));
@@ -44,7 +58,13 @@ pub(crate) fn profile<'a>(plugins: impl IntoIterator<Item = &'a str>) -> Vec<Str
         .chain(named)
         .flat_map(|place| CHECKS.map(|check| format!("{place}.{check}")));
     let fixed = PROFILE.into_iter().chain(DEPENDENCIES);
-    fixed.map(str::to_owned).chain(checks).collect()
+    let level = match goal {
+        Goal::Speed => "profile.release.opt-level=3",
+        Goal::Size => "profile.release.opt-level=\"s\"",
+    };
+    let small = ALWAYS_SMALL.map(|name| format!("profile.release.package.{name}.opt-level=\"s\""));
+    let fixed = fixed.chain([level]).map(str::to_owned);
+    fixed.chain(small).chain(checks).collect()
 }
 
 /// The rustflags of guests, joined as `CARGO_ENCODED_RUSTFLAGS` wants them.

@@ -17,6 +17,7 @@
 //! see `Workspace::prepare`.
 
 mod cargo;
+mod compile;
 mod component;
 mod error;
 mod files;
@@ -24,6 +25,7 @@ mod fit;
 mod flags;
 mod fork;
 mod graph;
+mod halo2_base;
 mod limits;
 mod outside;
 mod planner;

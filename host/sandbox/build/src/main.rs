@@ -32,14 +32,23 @@ struct BuiltPlugin {
 fn main() -> anyhow::Result<()> {
     let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
     let workspace = fs::canonicalize(workspace).context("this checkout has been moved")?;
+    let cargo =
+        || Workspace::open(&workspace).map(|it| it.with_target_dir(workspace.join("target/guest")));
     let mut arguments = std::env::args().skip(1);
     while let Some(what) = arguments.next() {
         match what.as_str() {
-            "first-party" => first_party(&workspace)?,
-            "fixtures" => fixtures(&workspace, &[])?,
-            "short" => with_bundled(&workspace, &[&OF_AXIOM[..], &["aureole-circuits"]].concat())?,
-            "benches" => with_bundled(&workspace, &OF_AXIOM)?,
-            "long" => with_bundled(&workspace, &[])?,
+            "first-party" => first_party(&cargo()?)?,
+            "fixtures" => fixtures(&cargo()?, &[])?,
+            // Builds for size take much less time.
+            "short" => with_bundled(
+                &cargo()?.optimized_for_size(),
+                &[&OF_AXIOM[..], &["aureole-circuits"]].concat(),
+            )?,
+            "benches" => {
+                with_bundled(&cargo()?, &OF_AXIOM)?;
+                build(&cargo()?, "plugins/merkle", "target/plugins", &[])?;
+            }
+            "long" => with_bundled(&cargo()?, &[])?,
             "zkir" => eprintln!(
                 "    {}",
                 BuiltPlugin::write(&zkir::build(&workspace)?, &workspace.join("target/zkir"))?
@@ -63,20 +72,16 @@ fn lower(path: &str) -> anyhow::Result<()> {
 }
 
 /// Builds the first-party plugins, and says how large they are.
-fn first_party(workspace: &Path) -> anyhow::Result<()> {
-    build(workspace, "plugins", "target/plugins", &[])?;
+fn first_party(cargo: &Workspace) -> anyhow::Result<()> {
+    let workspace = cargo.root();
+    build(cargo, "plugins", "target/plugins", &[])?;
     let built = workspace.join("target/plugins");
     eprintln!("    {}", build_in_c(workspace, &built)?);
     Ok(())
 }
 
-fn fixtures(workspace: &Path, without: &[&str]) -> anyhow::Result<()> {
-    build(
-        workspace,
-        "tests/fixtures",
-        "target/plugins/fixtures",
-        without,
-    )
+fn fixtures(cargo: &Workspace, without: &[&str]) -> anyhow::Result<()> {
+    build(cargo, "tests/fixtures", "target/plugins/fixtures", without)
 }
 
 /// The fixtures for halo2-axiom, which take minutes to compile. Only the tests of `tests/long.txt` need them.
@@ -88,8 +93,9 @@ const OF_AXIOM: [&str; 4] = [
 ];
 
 /// Provides some of the fixtures, and the first-party plugins that the program contains.
-fn with_bundled(workspace: &Path, without: &[&str]) -> anyhow::Result<()> {
-    fixtures(workspace, without)?;
+fn with_bundled(cargo: &Workspace, without: &[&str]) -> anyhow::Result<()> {
+    let workspace = cargo.root();
+    fixtures(cargo, without)?;
     let root = std::env::var_os("AUREOLE_MODULES").map_or(workspace.into(), PathBuf::from);
     for entry in fs::read_dir(root.join("plugins/bundled"))? {
         let (path, name) = entry.map(|it| (it.path(), it.file_name()))?;
@@ -121,9 +127,9 @@ impl fmt::Display for BuiltPlugin {
 ///
 /// # Errors
 /// If cargo fails, or a module does not implement the world in `wit/`.
-fn build(workspace: &Path, folder: &str, out: &str, without: &[&str]) -> anyhow::Result<()> {
+fn build(cargo: &Workspace, folder: &str, out: &str, without: &[&str]) -> anyhow::Result<()> {
     eprintln!("building the plugins of {folder}/");
-    let cargo = Workspace::open(workspace)?.with_target_dir(workspace.join("target/guest"));
+    let workspace = cargo.root();
     let mut packages = cargo.plugins_in(&workspace.join(folder))?;
     packages.retain(|package| !without.contains(&package.name.as_str()));
     let for_evm: Vec<Package> = packages.iter().filter_map(Package::for_evm).collect();

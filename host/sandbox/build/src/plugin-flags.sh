@@ -13,6 +13,19 @@ case "$AUREOLE_STABLE_NAMES" in
     [ -z "$OUT_DIR" ] || set -- "$@" "--remap-path-prefix=$OUT_DIR=/crates/$name/out"
     ;;
 esac
+# AUREOLE_EDITED lists <FOLDER>COPY for each package whose edited copy is compiled in its place.
+case "$AUREOLE_EDITED $* " in
+*"<$CARGO_MANIFEST_DIR>"*" --target "*)
+    copy=${AUREOLE_EDITED#*"<$CARGO_MANIFEST_DIR>"}
+    copy=${copy%%<*}
+    for argument do
+        shift
+        case "$argument" in *src/lib.rs) argument=$copy/upstream/src/lib.rs ;; esac
+        set -- "$@" "$argument"
+    done
+    set -- "$@" --cfg aureole_plugin "--remap-path-prefix=$copy=/edited/$CARGO_PKG_NAME-$CARGO_PKG_VERSION"
+    ;;
+esac
 # In a native build, build scripts and macros get a workspace's `--cfg` flags too. For another target cargo omits them.
 case " $* " in
 *" --target "*) ;;
@@ -34,3 +47,30 @@ if [ -n "$AUREOLE_SYSTEM" ] && [ -n "$CARGO_CRATE_NAME" ]; then
         ;;
     esac
 fi
+# Only the compiler can tell whether the plugin has an allocator of its own, which then takes the place of the SDK's.
+# And if two crates define one symbol, only the linker can choose between them.
+case "$CARGO_PRIMARY_PACKAGE $* " in
+1*" --crate-type cdylib "*)
+    heap=--cfg=aureole_heap
+    # Inlining functions with large frames gains nothing, and makes functions that exceed a node's limits.
+    case " $* " in *" opt-level=3 "*" lto=fat "*) set -- "$@" -Cllvm-args=-inline-max-stacksize=256 ;; esac
+    for _ in 1 2 3; do
+        said=$("$@" ${heap:+"$heap"} 2>&1)
+        status=$?
+        case "$status $said" in
+        "0 "*) break ;;
+        *"global allocator"*) heap= ;;
+        *"symbol multiply defined"*)
+            for argument do
+                shift
+                [ "$argument" = lto=fat ] && argument=lto=off
+                set -- "$@" "$argument"
+            done
+            ;;
+        *) break ;;
+        esac
+    done
+    [ -z "$said" ] || printf '%s\n' "$said" >&2
+    exit $status
+    ;;
+esac

@@ -34,6 +34,7 @@ use self::tree::Tree;
 use self::update::Update;
 use crate::error::Error;
 use crate::files::Saved;
+use crate::flags::Goal;
 use crate::fork::{Halo2, SDK};
 use crate::limits::STACK_MIB_MAX;
 use crate::system::Variables;
@@ -106,8 +107,13 @@ impl Workspace {
     ) -> Result<Prepared, Error> {
         let may_differ = texts(self.setting(package, "may-differ"));
         self.stack_bytes = stack_bytes(self.setting(package, "stack-mib"))?;
-        self.has_system = has_system(self.setting(package, "system"))?;
+        self.has_system = self.switch(package, "system")?.unwrap_or(false);
         self.randomness_from(package)?;
+        // A plugin that keeps the SDK of 0.1.1 or earlier keeps its bytes too.
+        let sources = sdk.join("plugins/sdk/src");
+        if sources.is_dir() && !sources.join("heap.rs").exists() {
+            self.goal = Goal::Size;
+        }
         let dependencies = self.ported_dependencies(package);
         let _alone = self.lock()?;
         if !dependencies.is_empty() {
@@ -166,6 +172,22 @@ impl Workspace {
         member.map_or(&Value::Null, |member| &member.metadata["aureole"][name])
     }
 
+    /// An entry that is true or false, if the plugin has it.
+    pub(crate) fn switch(
+        &self,
+        package: &Package,
+        name: &'static str,
+    ) -> Result<Option<bool>, Error> {
+        match self.setting(package, name) {
+            Value::Null => Ok(None),
+            Value::Bool(is_on) => Ok(Some(*is_on)),
+            _ => Err(Error::Setting {
+                name,
+                expected: "true or false",
+            }),
+        }
+    }
+
     /// The dependencies on ported crates in folders: the plugin's, and those of its own workspace's members that it uses.
     fn ported_dependencies(&self, package: &Package) -> Vec<(Dependency, PathBuf)> {
         let members = || self.metadata.packages.iter();
@@ -203,16 +225,6 @@ fn texts(setting: &Value) -> Vec<String> {
     entries
         .map(|entry| entry.as_str().unwrap_or_default().to_owned())
         .collect()
-}
-
-fn has_system(setting: &Value) -> Result<bool, Error> {
-    match setting {
-        Value::Null => Ok(false),
-        _ => setting.as_bool().ok_or(Error::Setting {
-            name: "system",
-            expected: "true or false",
-        }),
-    }
 }
 
 fn stack_bytes(mib: &Value) -> Result<Option<u64>, Error> {

@@ -16,6 +16,7 @@ use wasmparser::{BinaryReader, Parser, Payload, TypeRef};
 
 use crate::error::{Cause, Error};
 use crate::files;
+use crate::flags::Goal;
 use crate::workspace::{Package, Workspace};
 
 /// The registered function, which a module also exports. It takes a pointer and a length, and returns 0 for success.
@@ -77,6 +78,7 @@ impl Workspace {
     pub(crate) fn disconnect_unasked_source(
         &self,
         package: &Package,
+        goal: Goal,
         module: &mut Vec<u8>,
         messages: impl FnOnce() -> Result<String, Error>,
     ) -> Result<Option<String>, Error> {
@@ -110,7 +112,7 @@ impl Workspace {
             return Ok(None);
         };
         // Cargo optimises a lone `cdylib` across crates, which can copy the source into its callers.
-        if !has_rlib && !self.has_system {
+        if goal == Goal::Speed || !has_rlib && !self.has_system {
             return Err(Error::Randomness { name });
         }
         let mut failing = Function::new([]);

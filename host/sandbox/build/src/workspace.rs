@@ -5,22 +5,22 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use cargo_metadata::{CrateType, Metadata};
-use sha2::{Digest as _, Sha256};
 
-use crate::cargo::{asked, metadata, shown, tool};
+use crate::cargo::{metadata, tool};
 use crate::component::Component;
 use crate::error::Error;
-use crate::flags::{profile, rustflags};
-use crate::outside::{self, Outside};
+use crate::flags::Goal;
+use crate::outside::Outside;
 use crate::port::Carried;
-use crate::target::{self, TARGET};
-use crate::{files, graph, system, threads};
+use crate::target::TARGET;
+use crate::{graph, system};
 
 /// A folder that cargo builds, with the plugins in it.
 #[derive(Clone, Debug)]
 pub struct Workspace {
     folder: PathBuf,
-    target_dir: PathBuf,
+    pub(crate) target_dir: PathBuf,
+    pub(crate) goal: Goal,
     components_dir: PathBuf,
     plugins: Vec<Package>,
     /// The output of `cargo metadata` without dependencies.
@@ -91,6 +91,7 @@ impl Workspace {
         Ok(Self {
             folder: folder.to_owned(),
             target_dir,
+            goal: Goal::Speed,
             components_dir: metadata.target_directory.join("plugin").into(),
             plugins,
             metadata,
@@ -139,6 +140,13 @@ impl Workspace {
         self
     }
 
+    /// Builds as if each plugin had `optimize-for-size = true`. Several plugins are then compiled at once.
+    #[must_use]
+    pub fn optimized_for_size(mut self) -> Self {
+        self.goal = Goal::Size;
+        self
+    }
+
     /// Where an author finds components: `plugin` below cargo's target folder.
     #[must_use]
     pub fn components_dir(&self) -> &Path {
@@ -184,128 +192,23 @@ impl Workspace {
         locked: Locked,
         mut warn: impl FnMut(String),
     ) -> Result<Vec<Component>, Error> {
-        target::ensure(&self.folder, self.target())?;
-        let carried = self.carried.clone().unwrap_or_default();
-        let target_dir = self.target_dir_for(&carried);
-        let flags = [&[rustflags(&self.folder)?], &carried.cfgs[..]].concat();
-        let mut cargo = tool("cargo", &self.folder);
-        cargo
-            .args(["build", "--release", "--lib", "--target", self.target()])
-            .arg("--target-dir")
-            .arg(&target_dir)
-            .env("CARGO_ENCODED_RUSTFLAGS", flags.join("\u{1f}"))
-            .env("AUREOLE_STABLE_NAMES", outside::stable_names(&self.outside))
-            .env("AUREOLE_STACK_BYTES", self.stack())
-            .env_remove("AUREOLE_SYSTEM")
-            .env_remove("AUREOLE_HOST_FLAGS");
-        if locked == Locked::Yes {
-            cargo.arg("--locked");
+        if self.goal == Goal::Size {
+            return self.compile(packages, Goal::Size, locked, &mut warn);
         }
-        let own = profile(packages.iter().map(|package| &*package.name));
-        for setting in own.iter().chain(&carried.profile) {
-            cargo.args(["--config", setting]);
-        }
+        let mut components = Vec::new();
         for package in packages {
-            cargo.args(["--package", &package.id]);
-            if package.evm == Evm::On {
-                cargo.args(["--features", &package.features()]);
-            }
+            let mut compile =
+                |goal| self.compile(std::slice::from_ref(package), goal, locked, &mut warn);
+            components.extend(match self.switch(package, "optimize-for-size")? {
+                Some(true) => compile(Goal::Size)?,
+                _ => match compile(Goal::Speed) {
+                    // A source of random bytes can be disconnected only if it was not copied into its callers.
+                    Err(Error::Randomness { .. }) => compile(Goal::Size)?,
+                    built => built?,
+                },
+            });
         }
-        let _alone = self.lock()?;
-        cargo.env("RUSTC_WRAPPER", threads::wrapper(&self.target_dir)?);
-        if !carried.cfgs.is_empty() {
-            let path = target_dir.join("host-flags");
-            files::update(&path, &carried.cfgs.join("\n"))?;
-            let path =
-                std::path::absolute(&path).map_err(|error| files::failed(&path, "found", error))?;
-            cargo.env("AUREOLE_HOST_FLAGS", path);
-        }
-        let mut unseen = self.stack();
-        if self.has_system {
-            let folder = system::compile(&self.folder, &target_dir, &flags[0], &carried.variables)?;
-            cargo.env("AUREOLE_SYSTEM", folder);
-            unseen += &system::fingerprint(&carried.variables);
-        }
-        self.part_from_others(&target_dir, &unseen, locked)?;
-        shown(&mut cargo, "cargo")?;
-        // Run again, cargo only lists what it has built.
-        cargo.arg("--message-format=json");
-        let modules = target_dir.join(self.target()).join("release");
-        packages
-            .iter()
-            .map(|package| {
-                let module = modules.join(format!("{}.wasm", package.library));
-                Component::encode(package, &module, self.has_system, |module| {
-                    let messages = || asked(&mut cargo, "cargo");
-                    if let Some(warning) =
-                        self.disconnect_unasked_source(package, module, messages)?
-                    {
-                        warn(warning);
-                    }
-                    Ok(())
-                })
-            })
-            .collect()
-    }
-
-    /// The size of the stack as the wrapper around rustc takes it.
-    fn stack(&self) -> String {
-        self.stack_bytes
-            .map(|bytes| bytes.to_string())
-            .unwrap_or_default()
-    }
-
-    /// Cargo does not compile or run a build script again when these settings change, so each set has its own folder.
-    pub(crate) fn target_dir_for(&self, Carried { cfgs, env, .. }: &Carried) -> PathBuf {
-        if cfgs.is_empty() && env.is_empty() {
-            return self.target_dir.clone();
-        }
-        let hash = hex::encode(Sha256::digest(format!("{cfgs:?}{env}")));
-        self.target_dir.join(format!("settings-{hash:.16}"))
-    }
-
-    /// Has cargo build anew what was built last from another folder: in a target folder that
-    /// workspaces share, packages of one name and one place within their workspaces are the same
-    /// to cargo, and it would take the other's module wherever that is newer than this source.
-    /// The same removes outside packages that an earlier release compiled under their folders' names.
-    /// `unseen` stands for the settings that cargo does not see, which must not have changed either.
-    fn part_from_others(
-        &self,
-        target_dir: &Path,
-        unseen: &str,
-        locked: Locked,
-    ) -> Result<(), Error> {
-        let root = format!("{}{unseen}", self.metadata.workspace_root);
-        let stamp = |name: &str, kind| target_dir.join(format!(".{name}{kind}.built-from"));
-        let members = self.metadata.packages.iter();
-        let members = members.map(|it| (&it.id.repr, stamp(&it.name, "")));
-        let outside = self.outside.iter();
-        let outside = outside.map(|it| (&it.id, stamp(&it.name, ".outside")));
-        let foreign: Vec<_> = members
-            .chain(outside)
-            .filter(|(_, stamp)| !fs::read(stamp).is_ok_and(|last| last == root.as_bytes()))
-            .collect();
-        if foreign.is_empty() {
-            return Ok(());
-        }
-        let mut cargo = self.cargo();
-        cargo
-            .args(["clean", "--quiet", "--release", "--target", self.target()])
-            .arg("--target-dir")
-            .arg(target_dir);
-        if locked == Locked::Yes {
-            cargo.arg("--locked");
-        }
-        for (id, _) in &foreign {
-            cargo.args(["--package", id]);
-        }
-        shown(&mut cargo, "cargo")?;
-        for (_, path) in foreign {
-            fs::create_dir_all(target_dir)
-                .and_then(|()| fs::write(&path, &root))
-                .map_err(|error| files::failed(&path, "written", error))?;
-        }
-        Ok(())
+        Ok(components)
     }
 
     /// Keeps other builds out of the target folder until the modules are read: cargo's own lock
@@ -428,7 +331,7 @@ mod tests {
         let packages = workspace.plugins_in(folder.path()).unwrap();
         let error = workspace.build(&packages, Locked::No).unwrap_err();
         assert!(
-            error.to_string().starts_with("`cargo build` ended with"),
+            error.to_string().starts_with("`cargo rustc` ended with"),
             "{error}"
         );
     }

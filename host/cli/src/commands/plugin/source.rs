@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 use aureole_build::{Component, Error, Family, Halo2, Locked, Package, Workspace};
+use aureole_runtime::{Limits, ScanError, scan};
 use clap::Args;
 
 use super::checkout;
@@ -95,7 +96,18 @@ pub(super) fn build(
         warn(warning);
     }
     let fitted = prepared.halo2;
-    let built = workspace.build_and_warn(std::slice::from_ref(package), locked, warn);
+    let build = |it: &Workspace| it.build_and_warn(std::slice::from_ref(package), locked, warn);
+    let mut built = build(&workspace);
+    if let Ok([component]) = built.as_deref()
+        && let Err(refusal @ (ScanError::TooLarge { .. } | ScanError::TooComplex { .. })) =
+            scan(&component.bytes, &Limits::default())
+    {
+        warn(format!(
+            "{refusal}. So it is built again, optimised for size. To build only that one, add \
+             `optimize-for-size = true` to Cargo.toml, below [package.metadata.aureole]"
+        ));
+        built = build(&workspace.clone().optimized_for_size());
+    }
     if let Err(Error::Failed { .. }) = built
         && let Ok(Some(halo2)) = workspace.halo2(package)
         && let Some(advice) = advice(&halo2, fitted.is_some())

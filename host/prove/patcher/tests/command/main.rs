@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
 
 mod axiom;
+mod base;
 mod builds;
 mod origins;
 mod proofs;

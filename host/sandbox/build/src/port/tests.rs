@@ -1,6 +1,7 @@
 //! Tests with the real cargo and git, on crates of a few lines. A vendor folder stands in for crates.io.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
+mod linking;
 mod randomness;
 mod unlocked;
 
