@@ -45,6 +45,15 @@ pub trait Backend: WarmKeys + fmt::Debug + Send + Sync {
         Ok(None)
     }
 
+    /// Returns the same key as [`Backend::export_key`], for a process that proves next. A backend may take it from its
+    /// proving key, if stock halo2 confirms it.
+    ///
+    /// # Errors
+    /// As [`Backend::keygen`], or `circuit.key_mismatch`.
+    fn confirmed_key(&self, circuit: &CheckedCircuit) -> Result<Option<StoredKey>, Error> {
+        self.export_key(circuit)
+    }
+
     /// The verifying key as a proof file has it. Unlike [`Backend::export_key`], this leaves the key in memory.
     ///
     /// # Errors

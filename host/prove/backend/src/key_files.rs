@@ -1,6 +1,6 @@
 //! A folder of large circuits' proving keys, which several processes may share.
 //!
-//! A file ends with the SHA-256 of its name and its content. A file that fails this check is made again, so writes
+//! A file ends with a checksum of its name and its content. A file that fails this check is made again, so writes
 //! need no fsync. The check finds damage. A forged key can only give proofs that the verifier refuses.
 
 use std::{
@@ -11,13 +11,14 @@ use std::{
 };
 
 use aureole_ir::CheckedCircuit;
+use blake2b_simd::blake2bp;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use crate::key_cells;
 
 /// A part of each file's name, so that a build reads only its own layout. The number rises when a key's columns change.
-const FORMAT: &str = concat!("aureole proving key 1, ", env!("CARGO_PKG_VERSION"));
+const FORMAT: &str = concat!("aureole proving key 2, ", env!("CARGO_PKG_VERSION"));
 
 const CHECKSUM_BYTES: u64 = 32;
 
@@ -40,8 +41,8 @@ pub struct KeyFiles {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct KeyFile<'a>(Option<(&'a KeyFiles, [u8; 32], [u8; 32])>);
 
-/// Hashes the bytes on their way to a writer.
-struct Hashing<W>(W, Sha256);
+/// Hashes the bytes on their way to a writer. SHA-256 would take seconds on a processor without instructions for it.
+struct Hashing<W>(W, blake2bp::State);
 
 // === impl KeyFiles ===
 
@@ -129,13 +130,10 @@ impl KeyFile<'_> {
         let path = files.path(&prefix, &name);
         let unfinished = path.with_extension(format!("{}.{UNFINISHED}", std::process::id()));
         let written = files.make_room(bytes + CHECKSUM_BYTES).and_then(|()| {
-            let mut hashing = Hashing(
-                BufWriter::new(File::create(&unfinished)?),
-                Sha256::new_with_prefix(name),
-            );
+            let mut hashing = Hashing::new(BufWriter::new(File::create(&unfinished)?), &name);
             content(&mut hashing)?;
             let Hashing(mut file, checksum) = hashing;
-            file.write_all(&checksum.finalize())?;
+            file.write_all(checksum.finalize().as_bytes())?;
             file.flush()?;
             fs::rename(&unfinished, &path)
         });
@@ -159,14 +157,14 @@ impl aureole_plonk::KeyStore for KeyFile<'_> {
 fn open_checked(path: &Path, name: &[u8; 32]) -> io::Result<File> {
     let mut file = File::open(path)?;
     let content = file.metadata()?.len().saturating_sub(CHECKSUM_BYTES);
-    let mut hashing = Hashing(io::sink(), Sha256::new_with_prefix(name));
+    let mut hashing = Hashing::new(io::sink(), name);
     io::copy(
         &mut BufReader::with_capacity(1 << 18, (&file).take(content)),
         &mut hashing,
     )?;
     let mut checksum = [0; CHECKSUM_BYTES as usize];
     file.read_exact(&mut checksum)?;
-    if hashing.1.finalize()[..] != checksum {
+    if hashing.1.finalize().as_bytes() != checksum {
         return Err(io::ErrorKind::InvalidData.into());
     }
     file.rewind()?;
@@ -174,6 +172,16 @@ fn open_checked(path: &Path, name: &[u8; 32]) -> io::Result<File> {
 }
 
 // === impl Hashing ===
+
+impl<W> Hashing<W> {
+    fn new(writer: W, name: &[u8; 32]) -> Self {
+        let mut state = blake2bp::Params::new()
+            .hash_length(CHECKSUM_BYTES as usize)
+            .to_state();
+        state.update(name);
+        Self(writer, state)
+    }
+}
 
 impl<W: Write> Write for Hashing<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {

@@ -74,6 +74,26 @@ impl CircuitReport {
     /// The report on a circuit, without a contract.
     #[must_use]
     pub fn new(circuit: &CheckedCircuit, facts: &KeyFacts, estimate: Estimate) -> Self {
+        Self {
+            lints: Self::lints_of(circuit),
+            ..Self::without_lints(circuit, facts, estimate)
+        }
+    }
+
+    /// The circuit's lints. They take seconds for millions of copies.
+    #[must_use]
+    pub fn lints_of(circuit: &CheckedCircuit) -> Vec<ReportedLint> {
+        let lints = circuit.lints().into_iter().map(|lint| ReportedLint {
+            code: lint.code.to_owned(),
+            item: lint.item,
+            detail: lint.detail,
+        });
+        lints.collect()
+    }
+
+    /// As [`CircuitReport::new`], with an empty list of lints.
+    #[must_use]
+    pub fn without_lints(circuit: &CheckedCircuit, facts: &KeyFacts, estimate: Estimate) -> Self {
         let gates = circuit.circuit().constraint_system.gates.iter();
         let inputs = circuit
             .circuit()
@@ -84,18 +104,13 @@ impl CircuitReport {
                 column: input.column,
                 rows: input.rows,
             });
-        let lints = circuit.lints().into_iter().map(|lint| ReportedLint {
-            code: lint.code.to_owned(),
-            item: lint.item,
-            detail: lint.detail,
-        });
         Self {
             circuit_digest: circuit.digest().to_string(),
             key_digest: facts.key_digest,
             shape: circuit.shape().clone(),
             gates: gates.map(|gate| gate.name.clone()).collect(),
             public_inputs: inputs.collect(),
-            lints: lints.collect(),
+            lints: Vec::new(),
             proof_bytes: facts.proof_bytes,
             estimate,
             contract: None,

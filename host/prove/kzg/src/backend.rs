@@ -3,14 +3,16 @@
 use std::sync::Arc;
 
 use aureole_backend::{
-    Backend, CircuitSetup, Contract, Cost, Error, JobWitness, KeyCache, KeyDigest, KeyFacts,
-    KeyFiles, KeyHolder, Options, Proof, ProofJob, ProverKind, Reason, STORED_KEYS_BYTES,
-    StoredKey, ThreadPool, Verdict, WarmKeys, within, witness_count,
+    Backend, CircuitSetup, Contract, Cost, Error, JobWitness, KeyDigest, KeyFacts, KeyFiles,
+    KeyHolder, Options, Proof, ProofJob, ProverKind, Reason, StoredKey, ThreadPool, Verdict,
+    WarmKeys, within, witness_count,
 };
 use aureole_ir::{CheckedCircuit, Shape, Witness};
 
 use crate::{
-    Origin, ParamsSource, ProofFormat, ProvingKeys, SecondPhase, VerifyingKeys, cost,
+    Origin, ParamsSource, ProofFormat, ProvingKeys, SecondPhase, VerifyingKeys,
+    confirm::FoldedKey,
+    cost,
     warm::{WarmKey, contract, facts},
 };
 
@@ -21,8 +23,6 @@ use crate::{
 pub struct Halo2Kzg<S: ParamsSource> {
     params: S,
     keys: KeyHolder<WarmKey<S::Origin>, VerifyingKeys<S::Origin>>,
-    /// The commitments of exported keys, which our prover need not compute again.
-    exported: KeyCache<Vec<u8>>,
 }
 
 // === impl Halo2Kzg ===
@@ -40,7 +40,6 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         Self {
             params,
             keys: KeyHolder::new(options),
-            exported: KeyCache::new(STORED_KEYS_BYTES),
         }
     }
 
@@ -68,7 +67,6 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         crate::supports(circuit)?;
         let params = self.params.of(circuit)?;
         let file = self.keys.files.of(circuit, &params.digest().0);
-        let known = self.exported.get(&circuit.digest());
         let keys = ProvingKeys::with_file(
             Arc::new(circuit.clone()),
             params,
@@ -77,7 +75,6 @@ impl<S: ParamsSource> Halo2Kzg<S> {
                 ..self.keys.options
             },
             file,
-            known.as_deref().map(Vec::as_slice),
         )?;
         Ok((WarmKey::new(keys), cost::key_bytes(circuit.shape())))
     }
@@ -129,13 +126,19 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         let keys = self.verifying(circuit)?;
         // A prover has no further use for it, and needs the memory.
         self.keys.verifying.remove(&circuit.digest());
-        let commitments = keys.commitments();
-        let bytes = commitments.len() as u64;
-        self.exported.put(circuit.digest(), commitments, bytes);
         Ok(Some(StoredKey {
             digest: KeyDigest(keys.digest()),
             bytes: keys.export(),
         }))
+    }
+
+    fn confirmed_key(&self, circuit: &CheckedCircuit) -> Result<Option<StoredKey>, Error> {
+        crate::supports(circuit)?;
+        // Held to the end, so that both keys share one reading of the file.
+        let params = self.params.of(circuit)?;
+        // First, so that its peak of memory is over before the proving key is made.
+        let stock = FoldedKey::new(circuit, params.halo2())?;
+        Ok(Some(self.proving(circuit)?.confirmed_by(&stock)?))
     }
 
     fn key_for_file(&self, circuit: &CheckedCircuit) -> Result<Option<Vec<u8>>, Error> {

@@ -71,7 +71,7 @@ pub(crate) fn proving_key(
 }
 
 /// The circuit for halo2-axiom, and whether its selectors are combined.
-fn rebuilt(
+pub(crate) fn rebuilt(
     circuit: &CheckedCircuit,
     params: &ParamsKZG<Bn256>,
 ) -> Result<(Rebuilt<Fr>, bool), Error> {

@@ -253,9 +253,18 @@ pub(crate) fn compresses_selectors(circuit: &CheckedCircuit) -> Result<bool, Err
 
 /// SHA-256 of the key as halo2-axiom writes it.
 fn pinned_sha256(key: &VerifyingKey<G1Affine>) -> [u8; 32] {
+    text_sha256(&key.pinned())
+}
+
+/// The same of the key without its commitments.
+pub(crate) fn system_sha256(key: &VerifyingKey<G1Affine>) -> [u8; 32] {
+    text_sha256(&(key.get_domain().pinned(), key.cs().pinned()))
+}
+
+fn text_sha256(value: &dyn fmt::Debug) -> [u8; 32] {
     let mut pinned = PinnedSink(Sha256::new());
     // Writing to a hash cannot fail.
-    let _ = write!(pinned, "{:?}", key.pinned());
+    let _ = write!(pinned, "{value:?}");
     pinned.0.finalize().into()
 }
 

@@ -22,7 +22,6 @@ use crate::{
     Error, ProofFormat, halo2,
     keys::compresses_selectors,
     rebuild::{Description, Rebuilt, guard},
-    stored,
     transcript::written,
 };
 
@@ -67,16 +66,12 @@ impl Key {
         generators: Arc<Generators<Bn254>>,
         table_bytes: u64,
         file: KeyFile<'_>,
-        known: Option<&[u8]>,
     ) -> Result<(Self, VerifyingKey<G1Affine>), Error> {
         let compress = compresses_selectors(circuit)?;
         let description = halo2::checked(circuit, params, Description::without_layout(circuit)?)?;
-        let known = known
-            .map(|points| stored::parse(circuit, points))
-            .transpose()?;
         guard("keygen_pk", || {
             let (key, commitments) =
-                Shplonk::key(circuit, generators, table_bytes.into(), Some(&file), known);
+                Shplonk::key(circuit, generators, table_bytes.into(), Some(&file), None);
             let bytes = verifying_key_bytes(circuit, &commitments, compress);
             let verifying = VerifyingKey::read::<_, Rebuilt<Fr>>(
                 &mut &*bytes,

@@ -50,17 +50,15 @@ impl<O: Origin> ProvingKeys<O> {
         params: Arc<Params<O>>,
         options: Options,
     ) -> Result<Self, Error> {
-        Self::with_file(circuit, params, options, KeyFile::default(), None)
+        Self::with_file(circuit, params, options, KeyFile::default())
     }
 
     /// As [`ProvingKeys::with_options`]. Our prover's key is read from the file, or made and written there.
-    /// It takes over the `known` commitments of the verifying key.
     pub(crate) fn with_file(
         circuit: Arc<CheckedCircuit>,
         params: Arc<Params<O>>,
         options: Options,
         file: KeyFile<'_>,
-        known: Option<&[u8]>,
     ) -> Result<Self, Error> {
         let (key, verifying) = match options.prover {
             ProverKind::Aureole => {
@@ -70,7 +68,6 @@ impl<O: Origin> ProvingKeys<O> {
                     params.generators(),
                     options.table_bytes,
                     file,
-                    known,
                 )?;
                 (Key::Own(Box::new(key)), verifying)
             }

@@ -31,7 +31,7 @@ use crate::{
     rebuild::{Description, Rebuilt, guard},
 };
 
-const G1_BYTES: usize = 64;
+pub(crate) const G1_BYTES: usize = 64;
 const G2_BYTES: usize = 128;
 
 const MALFORMED: Error = Error::StoredKey {
@@ -72,6 +72,12 @@ impl VerifyingKeys {
     }
 }
 
+/// The stored key with these parameters and commitments.
+pub(crate) fn join<O: Origin>(params: &Params<O>, commitments: &[u8]) -> Vec<u8> {
+    let secret = params.halo2().s_g2().to_raw_bytes();
+    [&params.digest().0[..], &secret, commitments].concat()
+}
+
 /// The three parts of a stored key.
 fn split(stored: &[u8]) -> Result<(ParamsDigest, &[u8], &[u8]), Error> {
     let (digest, rest) = stored.split_first_chunk().ok_or(MALFORMED)?;
@@ -83,10 +89,7 @@ impl<O: Origin> VerifyingKeys<O> {
     /// The key as a proof file has it, and as [`VerifyingKeys::from_stored`] reads it.
     #[must_use]
     pub fn export(&self) -> Vec<u8> {
-        let mut bytes = self.params.digest().0.to_vec();
-        bytes.extend(self.params.halo2().s_g2().to_raw_bytes());
-        bytes.extend(self.commitments());
-        bytes
+        join(&self.params, &self.commitments())
     }
 
     pub(crate) fn commitments(&self) -> Vec<u8> {
@@ -154,10 +157,7 @@ fn read(
 }
 
 /// Reads the bytes of [`VerifyingKeys::commitments`].
-pub(crate) fn parse(
-    circuit: &CheckedCircuit,
-    points: &[u8],
-) -> Result<KeyCommitments<Bn254>, Error> {
+fn parse(circuit: &CheckedCircuit, points: &[u8]) -> Result<KeyCommitments<Bn254>, Error> {
     let shape = circuit.shape();
     let fixed_columns = shape.fixed_columns as usize + Selectors::new(circuit).columns();
     if points.len() != G1_BYTES * (fixed_columns + shape.permutation_columns as usize) {

@@ -8,13 +8,17 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use aureole_backend::{Contract, ContractCost, JobWitness, KeyDigest, KeyFacts, Proof};
+use aureole_backend::{Contract, ContractCost, JobWitness, KeyDigest, KeyFacts, Proof, StoredKey};
 use aureole_ir::CheckedCircuit;
 
 use crate::{
     CONTRACT_ABI, CONTRACT_BYTES_MAX, Error, Origin, Params, ProofFormat, ProvingKeys,
-    SOLC_SETTINGS, SOLC_VERSION, SecondPhase, VerifyingKeys, cost, keys::check_length,
+    SOLC_SETTINGS, SOLC_VERSION, SecondPhase, VerifyingKeys,
+    confirm::FoldedKey,
+    cost,
+    keys::{check_length, system_sha256},
     proving::Key,
+    stored,
 };
 
 pub(crate) struct WarmKey<O> {
@@ -22,6 +26,7 @@ pub(crate) struct WarmKey<O> {
     pub(crate) facts: KeyFacts,
     pub(crate) params: Arc<Params<O>>,
     commitments: Vec<u8>,
+    system_sha256: [u8; 32],
     /// The last contract, with its number of witnesses. A worker asks for it before each proof.
     contract: Mutex<Option<(u32, Contract)>>,
 }
@@ -37,8 +42,23 @@ impl<O: Origin> WarmKey<O> {
             key,
             facts: facts(&verifying),
             commitments: verifying.commitments(),
+            system_sha256: system_sha256(&verifying.key),
             contract: Mutex::default(),
         }
+    }
+
+    /// Returns the verifying key, if it is that of stock halo2-axiom.
+    pub(crate) fn confirmed_by(&self, stock: &FoldedKey) -> Result<StoredKey, Error> {
+        if !stock.confirms(&self.system_sha256, &self.commitments) {
+            return Err(Error::StoredKey {
+                fault: "differs from that of stock halo2-axiom: empty the worker's folder `proving-keys` and restart \
+                        the worker, or set `prover = \"stock\"` in [worker]",
+            });
+        }
+        Ok(StoredKey {
+            digest: self.facts.key_digest,
+            bytes: stored::join(&self.params, &self.commitments),
+        })
     }
 
     pub(crate) fn prove(
