@@ -1,5 +1,7 @@
 //! Converts canonical bytes to field elements, in bulk and in parallel.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use aureole_ir::{Circuit, FieldElement, Witness};
 use ff::{BatchInvert, PrimeField};
 use rayon::prelude::*;
@@ -28,23 +30,25 @@ pub fn elements<F: Field>(bytes: &[u8], what: &'static str) -> Result<Vec<F>, Er
             index: reprs.len(),
         });
     }
-    let mut values = vec![F::ZERO; reprs.len()];
-    values
-        .par_chunks_mut(ELEMENTS_PER_JOB)
-        .zip(reprs.par_chunks(ELEMENTS_PER_JOB))
-        .enumerate()
-        .try_for_each(|(job, (values, reprs))| {
-            for (index, (value, repr)) in values.iter_mut().zip(reprs).enumerate() {
-                *value = F::from_repr(*repr)
-                    .into_option()
-                    .ok_or(Error::NonCanonical {
-                        what,
-                        index: job.saturating_mul(ELEMENTS_PER_JOB).saturating_add(index),
-                    })?;
-            }
-            Ok::<(), Error>(())
-        })?;
-    Ok(values)
+    parse(reprs).map_err(|index| Error::NonCanonical { what, index })
+}
+
+/// The elements, or the index of the first value that is not below the modulus. Each thread writes straight into
+/// the result, so the threads also share its page faults.
+fn parse<F: Field>(reprs: &[[u8; 32]]) -> Result<Vec<F>, usize> {
+    let first_bad = AtomicUsize::new(usize::MAX);
+    let values = reprs.par_iter().with_min_len(ELEMENTS_PER_JOB).enumerate();
+    let values = values.map(|(index, repr)| {
+        F::from_repr(*repr).into_option().unwrap_or_else(|| {
+            first_bad.fetch_min(index, Ordering::Relaxed);
+            F::ZERO
+        })
+    });
+    let values = values.collect();
+    match first_bad.into_inner() {
+        usize::MAX => Ok(values),
+        index => Err(index),
+    }
 }
 
 /// The advice columns, as long as the witness gives them, with denominators divided out.
@@ -52,19 +56,31 @@ pub fn elements<F: Field>(bytes: &[u8], what: &'static str) -> Result<Vec<F>, Er
 /// # Errors
 /// [`Error::NonCanonical`] for a value that is not below the modulus.
 pub fn advice<F: Field, V: AsRef<[u8]>>(witness: &Witness<V>) -> Result<Vec<Vec<F>>, Error> {
-    let flat = elements::<F>(witness.advice_values.as_ref(), "the advice values")?;
-    let mut rest = flat.as_slice();
-    let mut columns = Vec::with_capacity(witness.advice_rows.len());
-    for rows in &witness.advice_rows {
-        let (column, after) = rest
-            .split_at_checked(*rows as usize)
-            .ok_or(Error::NonCanonical {
-                what: "the advice values",
-                index: flat.len(),
-            })?;
-        columns.push(column.to_vec());
-        rest = after;
+    let bad = |index| Error::NonCanonical {
+        what: "the advice values",
+        index,
+    };
+    let (all, odd) = witness.advice_values.as_ref().as_chunks::<32>();
+    if !odd.is_empty() {
+        return Err(bad(all.len()));
     }
+    let (mut rest, mut given) = (all, Vec::new());
+    for rows in &witness.advice_rows {
+        let first = all.len() - rest.len();
+        given.push((
+            first,
+            rest.split_off(..*rows as usize)
+                .ok_or_else(|| bad(all.len()))?,
+        ));
+    }
+    let columns = given
+        .par_iter()
+        .map(|(first, reprs)| parse::<F>(reprs).map_err(|row| first + row));
+    let columns: Vec<_> = columns.collect();
+    let mut columns = columns
+        .into_iter()
+        .collect::<Result<Vec<_>, _>>()
+        .map_err(bad)?;
 
     let mut inverses = Vec::with_capacity(witness.denominators.len());
     for (index, denominator) in witness.denominators.iter().enumerate() {

@@ -6,6 +6,7 @@
 //! removes. Differential tests compare it with the mock prover.
 
 mod cells;
+mod checker;
 mod idle;
 mod places;
 mod probe;
@@ -14,20 +15,21 @@ mod tables;
 
 use std::collections::BTreeMap;
 
-use aureole_backend::{JobWitness, OsRandomness};
+use aureole_backend::JobWitness;
 use aureole_ir::{
-    Annotations, CheckedCircuit, Circuit, ColumnKind, Expression, FieldElement, Gate, Lookup,
-    NodeIndex, Selector, Witness,
+    Annotations, CheckedCircuit, Circuit, ColumnKind, ConstraintSystem, Expression, FieldElement,
+    Gate, Lookup, NodeIndex, Selector, Witness,
 };
-use getrandom::rand_core::Rng as _;
 use rayon::prelude::*;
 
+pub use self::checker::Checker;
 pub use self::idle::check_unused_rows;
 pub use self::probe::{Effort, Finding, FindingKind, FoundCell, Probed, probe};
 use self::{
     cells::Cells,
     places::Reading,
     program::{Outcome, Program},
+    tables::Table,
 };
 use crate::{
     CellLocation, Error, Failure, Fault, Unsatisfied, Values, expressions,
@@ -94,14 +96,8 @@ pub fn check_drawn<V: AsRef<[u8]>>(
     witness: &Witness<V>,
     drawn: &[FieldElement],
 ) -> Result<(), Unsatisfied> {
-    let mut randomness = OsRandomness::new();
-    let values = circuit.circuit().phases().values(drawn, |_| {
-        let mut value = [0; 32];
-        // The last byte stays zero, so the value is below the modulus.
-        randomness.fill_bytes(&mut value[..31]);
-        FieldElement(value)
-    });
-    check(&circuit.with_challenges(&values), witness)
+    check_shape(circuit, &JobWitness::borrowed(witness))?;
+    Checker::new(circuit).check(circuit, witness, Some(drawn))
 }
 
 /// The failures of an unsatisfied witness with the regions they stand in; empty if it is
@@ -129,38 +125,15 @@ pub fn explain<V: AsRef<[u8]>>(
     witness: &Witness<V>,
     values: Values,
 ) -> Result<(), Unsatisfied> {
-    explain_borrowed(circuit, annotations, &JobWitness::borrowed(witness), values)
+    let witness = JobWitness::borrowed(witness);
+    check_shape(circuit, &witness)?;
+    Checker::new(circuit).explain(circuit, &witness, None, (annotations, values))
 }
 
-/// Not generic, so the check is compiled once, in this crate and with its optimisation.
-fn explain_borrowed(
-    circuit: &CheckedCircuit,
-    annotations: &Annotations,
-    witness: &JobWitness<'_>,
-    values: Values,
-) -> Result<(), Unsatisfied> {
-    let witness = witness.get();
-    if let Err(refusal) = circuit.check_witness(witness) {
-        return Err(malformed(refusal.code, refusal.to_string()));
-    }
-    over_field!(circuit, explain_over(circuit, annotations, witness, values))
-}
-
-fn explain_over<F: Field>(
-    circuit: &CheckedCircuit,
-    annotations: &Annotations,
-    witness: &Witness<impl AsRef<[u8]>>,
-    values: Values,
-) -> Result<(), Unsatisfied> {
-    let cells = match Cells::<F>::new(circuit, witness) {
-        Ok(cells) => cells,
-        Err(error) => return Err(malformed(error.code(), error.to_string())),
-    };
-    match find(circuit.circuit(), &cells) {
-        Ok(found) if found.is_empty() => Ok(()),
-        Ok(found) => Err(described(circuit, annotations, &cells, found, values)),
-        Err(error) => Err(malformed(error.code(), error.to_string())),
-    }
+/// Not generic, so it is compiled once, in this crate and with its optimisation.
+fn check_shape(circuit: &CheckedCircuit, witness: &JobWitness<'_>) -> Result<(), Unsatisfied> {
+    let checked = circuit.check_witness(witness.get());
+    checked.map_err(|refusal| malformed(refusal.code, refusal.to_string()))
 }
 
 /// Failures with the regions they stand in and the cells they read.
@@ -192,18 +165,6 @@ fn described<F: Field>(
     }
 }
 
-fn find<F: Field>(circuit: &Circuit, cells: &Cells<F>) -> Result<Vec<LocatedFailure>, Error> {
-    let mut found = Vec::new();
-    for (index, gate) in (0..).zip(&circuit.constraint_system.gates) {
-        found.extend(check_gate(circuit, cells, index, gate)?);
-    }
-    for (index, lookup) in (0..).zip(&circuit.constraint_system.lookups) {
-        found.extend(check_lookup(circuit, cells, index, lookup)?);
-    }
-    found.extend(check_copies(circuit, cells));
-    Ok(found)
-}
-
 fn malformed(code: &str, detail: String) -> Unsatisfied {
     let fault = Fault::Malformed {
         code: code.to_owned(),
@@ -217,12 +178,11 @@ fn malformed(code: &str, detail: String) -> Unsatisfied {
 
 /// Constraints under one selector share a program, and so their common subexpressions.
 fn check_gate<F: Field>(
-    circuit: &Circuit,
+    system: &ConstraintSystem,
     cells: &Cells<F>,
     gate_index: u32,
     gate: &Gate,
 ) -> Result<Vec<LocatedFailure>, Error> {
-    let system = &circuit.constraint_system;
     let mut groups: BTreeMap<Option<u32>, Vec<(u32, NodeIndex)>> = BTreeMap::new();
     for (index, constraint) in (0..).zip(&gate.constraints) {
         let nodes = expressions::reachable(&system.expressions, [constraint.expression]);
@@ -335,13 +295,12 @@ fn tally<F: Field>(program: &Program<F>, cells: &Cells<F>, rows: &[u32]) -> Vec<
 }
 
 fn check_lookup<F: Field>(
-    circuit: &Circuit,
+    system: &ConstraintSystem,
     cells: &Cells<F>,
     index: u32,
     lookup: &Lookup,
+    table: &Table,
 ) -> Result<Option<LocatedFailure>, Error> {
-    let system = &circuit.constraint_system;
-    let table = tables::rows(system, cells, lookup)?;
     let program = Program::compile(system, lookup.inputs.iter().copied())?;
     let rows = cells.usable_rows();
     let failing = rows
@@ -381,36 +340,39 @@ fn check_lookup<F: Field>(
 
 fn check_copies<F: Field>(circuit: &Circuit, cells: &Cells<F>) -> Vec<LocatedFailure> {
     let permutation = &circuit.constraint_system.permutation;
-    let mut found = Vec::new();
-    for copy in &circuit.layout.copies {
+    let copies = circuit
+        .layout
+        .copies
+        .par_iter()
+        .with_min_len(CHECK_ROWS_PER_JOB);
+    let broken = copies.filter_map(|copy| {
         let column = |index: u32| permutation.get(index as usize).copied();
-        let (Some(left), Some(right)) = (column(copy.left_column), column(copy.right_column))
-        else {
-            continue;
+        let (left, right) = (column(copy.left_column)?, column(copy.right_column)?);
+        (cells.at(left, copy.left_row) != cells.at(right, copy.right_row))
+            .then_some((copy, left, right))
+    });
+    let failures = broken.map(|(copy, left, right)| {
+        let place = |column, row| {
+            CellLocation::new(column, row, places::public_input(circuit, column, row))
         };
-        if cells.at(left, copy.left_row) != cells.at(right, copy.right_row) {
-            let place = |column, row| {
-                CellLocation::new(column, row, places::public_input(circuit, column, row))
-            };
-            // The row of the cell that is not a public input says where the author looks.
-            let row = if left.kind == ColumnKind::Instance {
-                copy.right_row
-            } else {
-                copy.left_row
-            };
-            let fault = Fault::Copy {
-                left: place(left, copy.left_row),
-                right: place(right, copy.right_row),
-            };
-            let failure = Failure::new(fault, row, 1);
-            let readings = vec![
-                Reading::new(left, copy.left_row),
-                Reading::new(right, copy.right_row),
-            ];
-            found.push(LocatedFailure { failure, readings });
-        }
-    }
-    found
+        // The row of the cell that is not a public input says where the author looks.
+        let row = if left.kind == ColumnKind::Instance {
+            copy.right_row
+        } else {
+            copy.left_row
+        };
+        let fault = Fault::Copy {
+            left: place(left, copy.left_row),
+            right: place(right, copy.right_row),
+        };
+        let failure = Failure::new(fault, row, 1);
+        let readings = vec![
+            Reading::new(left, copy.left_row),
+            Reading::new(right, copy.right_row),
+        ];
+        LocatedFailure { failure, readings }
+    });
+    failures.collect()
 }
 
 // === impl Rows ===

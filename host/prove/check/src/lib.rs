@@ -9,8 +9,8 @@ mod limits;
 
 use aureole_backend::{Error, expressions, values};
 pub use check::{
-    Effort, Finding, FindingKind, FoundCell, Probed, check, check_drawn, check_unused_rows,
-    diagnose, explain, probe,
+    Checker, Effort, Finding, FindingKind, FoundCell, Probed, check, check_drawn,
+    check_unused_rows, diagnose, explain, probe,
 };
 pub use failure::{Cell, CellLocation, CellValue, Failure, Fault, RegionRow, Unsatisfied, Values};
 pub use limits::{FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX};

@@ -20,8 +20,8 @@ pub use aureole_backend::{
     witness_count,
 };
 pub use aureole_check::{
-    Cell, CellLocation, CellValue, Effort, FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX, Failure,
-    Fault, Finding, FindingKind, FoundCell, Probed, RegionRow, Unsatisfied, Values, check,
+    Cell, CellLocation, CellValue, Checker, Effort, FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX,
+    Failure, Fault, Finding, FindingKind, FoundCell, Probed, RegionRow, Unsatisfied, Values, check,
     check_drawn, check_unused_rows, diagnose, explain, probe,
 };
 pub use aureole_ipa::{

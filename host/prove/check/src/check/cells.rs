@@ -1,6 +1,7 @@
 //! The values of all cells of a circuit for one witness.
 
 use aureole_ir::{CheckedCircuit, Column, ColumnKind, Witness};
+use rayon::prelude::*;
 
 use super::probe::Spot;
 use super::program::Outcome;
@@ -38,41 +39,14 @@ impl<F: Field> Cells<F> {
         let system = &circuit.constraint_system;
         let shape = checked.shape();
         let rows = shape.rows;
-        let length = rows as usize;
-        let mut fixed = vec![vec![F::ZERO; length]; system.fixed_columns as usize];
-        for (index, fill) in circuit.layout.fixed_fills.iter().enumerate() {
-            let value = values::element(&fill.value).ok_or(Error::NonCanonical {
-                what: "the fills",
-                index,
-            })?;
-            let usable = fixed.get_mut(fill.column as usize).and_then(|column| {
-                column.get_mut(fill.from_row as usize..shape.rows_usable as usize)
-            });
-            usable.into_iter().flatten().for_each(|cell| *cell = value);
-        }
-        for (index, cell) in circuit.layout.fixed_cells.iter().enumerate() {
-            let value = values::element(&cell.value).ok_or(Error::NonCanonical {
-                what: "the fixed cells",
-                index,
-            })?;
-            let slot = fixed
-                .get_mut(cell.column as usize)
-                .and_then(|column| column.get_mut(cell.row as usize));
-            slot.into_iter().for_each(|slot| *slot = value);
-        }
-        let mut selectors = vec![vec![false; length]; system.selectors.len()];
-        let mut selector_rows = vec![Vec::new(); system.selectors.len()];
-        for activation in &circuit.layout.selector_rows {
-            let selector = activation.selector as usize;
-            let slot = selectors
-                .get_mut(selector)
-                .and_then(|rows| rows.get_mut(activation.row as usize));
-            slot.into_iter().for_each(|slot| *slot = true);
-            selector_rows
-                .get_mut(selector)
-                .into_iter()
-                .for_each(|rows| rows.push(activation.row));
-        }
+        let fixed = (0..system.fixed_columns).into_par_iter();
+        let fixed = fixed
+            .map(|column| fixed_column(checked, column))
+            .collect::<Result<_, _>>()?;
+        let selectors = (0..shape.selectors).into_par_iter();
+        let (selectors, selector_rows) = selectors
+            .map(|selector| selector_column(checked, selector))
+            .unzip();
         Ok(Self {
             rows,
             usable: shape.rows_usable,
@@ -127,11 +101,8 @@ impl<F: Field> Cells<F> {
 
     /// The row at a rotation, which wraps around.
     pub(super) fn rotate(&self, row: u32, rotation: i32) -> u32 {
-        let rotated = i64::from(row).saturating_add(rotation.into());
-        rotated
-            .rem_euclid(i64::from(self.rows).max(1))
-            .try_into()
-            .unwrap_or(0)
+        // The number of rows is a power of two.
+        row.wrapping_add_signed(rotation) & (self.rows - 1)
     }
 
     /// A selector as a factor.
@@ -171,6 +142,50 @@ impl<F: Field> Cells<F> {
         };
         get(columns, column.index, row)
     }
+}
+
+fn fixed_column<F: Field>(circuit: &CheckedCircuit, column: u32) -> Result<Vec<F>, Error> {
+    let (shape, layout) = (circuit.shape(), &circuit.circuit().layout);
+    let element =
+        |value, what, index| values::element::<F>(value).ok_or(Error::NonCanonical { what, index });
+    let mut values = vec![F::ZERO; shape.rows as usize];
+    for (index, fill) in layout.fixed_fills.iter().enumerate() {
+        if fill.column == column
+            && let Some(usable) = values.get_mut(fill.from_row as usize..shape.rows_usable as usize)
+        {
+            usable.fill(element(&fill.value, "the fills", index)?);
+        }
+    }
+    // A checked circuit's cells are sorted by column.
+    let first = layout
+        .fixed_cells
+        .partition_point(|cell| cell.column < column);
+    let cells = layout.fixed_cells.iter().enumerate().skip(first);
+    for (index, cell) in cells.take_while(|(_, cell)| cell.column == column) {
+        if let Some(slot) = values.get_mut(cell.row as usize) {
+            *slot = element(&cell.value, "the fixed cells", index)?;
+        }
+    }
+    Ok(values)
+}
+
+/// For each row whether the selector is on, and the list of those rows.
+fn selector_column(circuit: &CheckedCircuit, selector: u32) -> (Vec<bool>, Vec<u32>) {
+    let sorted = &circuit.circuit().layout.selector_rows;
+    let own = sorted
+        .iter()
+        .skip(sorted.partition_point(|on| on.selector < selector));
+    let rows: Vec<u32> = own
+        .take_while(|on| on.selector == selector)
+        .map(|on| on.row)
+        .collect();
+    let mut is_on = vec![false; circuit.shape().rows as usize];
+    for row in &rows {
+        if let Some(slot) = is_on.get_mut(*row as usize) {
+            *slot = true;
+        }
+    }
+    (is_on, rows)
 }
 
 fn get<F: Field>(columns: &[Vec<F>], column: u32, row: u32) -> F {

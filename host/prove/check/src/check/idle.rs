@@ -34,11 +34,12 @@ fn check_unused_rows_over<F: Field>(
             let system = &circuit.circuit().constraint_system;
             let mut found = Vec::new();
             for (index, gate) in (0..).zip(&system.gates) {
-                found.extend(check_gate(circuit.circuit(), &cells, index, gate)?);
+                found.extend(check_gate(system, &cells, index, gate)?);
             }
             for (index, lookup) in (0..).zip(&system.lookups) {
                 if tables::is_fixed(system, lookup) {
-                    found.extend(check_lookup(circuit.circuit(), &cells, index, lookup)?);
+                    let table = tables::Table::new(system, &cells, lookup)?;
+                    found.extend(check_lookup(system, &cells, index, lookup, &table)?);
                 }
             }
             Ok((cells, found))

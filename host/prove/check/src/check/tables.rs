@@ -1,35 +1,57 @@
 //! The rows of lookup tables, which may depend on the witness.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
+use std::hash::{BuildHasher as _, RandomState};
 
 use aureole_ir::{ColumnKind, ConstraintSystem, Lookup};
+use rayon::prelude::*;
 
 use super::cells::Cells;
 use super::program::{self, Outcome, Program};
-use crate::{Error, values::Field};
+use crate::{Error, limits::CHECK_ROWS_PER_JOB, values::Field};
 
 /// The values of a lookup's inputs, or of its table, on one row.
 pub(super) type Tuple = Vec<[u8; 32]>;
 
-/// The rows of a lookup's table. A row that reads a random cell matches no input, and is left out.
-pub(super) fn rows<F: Field>(
-    system: &ConstraintSystem,
-    cells: &Cells<F>,
-    lookup: &Lookup,
-) -> Result<HashSet<Tuple>, Error> {
-    let rows = 0..cells.usable();
-    if lookup.computed_table.is_empty() {
-        let fixed = |row| {
-            lookup
-                .table
-                .iter()
-                .map(|column| cells.fixed(*column, row).to_repr())
-                .collect()
+/// The rows of a lookup's table, as sorted hashes under a random key.
+///
+/// A missing input passes as one of 2^k rows with a probability of 2^(k - 64), and then its proof fails.
+pub(super) struct Table {
+    key: RandomState,
+    hashes: Vec<u64>,
+}
+
+impl Table {
+    /// A row that reads a random cell matches no input, and is left out.
+    pub(super) fn new<F: Field>(
+        system: &ConstraintSystem,
+        cells: &Cells<F>,
+        lookup: &Lookup,
+    ) -> Result<Self, Error> {
+        let key = RandomState::new();
+        let program = Program::compile(system, lookup.computed_table.iter().copied())?;
+        let entry = |row| -> Option<Tuple> {
+            let fixed = |column: &u32| cells.fixed(*column, row).to_repr();
+            match lookup.computed_table.is_empty() {
+                true => Some(lookup.table.iter().map(fixed).collect()),
+                false => tuple(&program, cells, row),
+            }
         };
-        return Ok(rows.map(fixed).collect());
+        let rows = (0..cells.usable())
+            .into_par_iter()
+            .with_min_len(CHECK_ROWS_PER_JOB);
+        let mut hashes: Vec<u64> = rows
+            .filter_map(|row| Some(key.hash_one(entry(row)?)))
+            .collect();
+        hashes.par_sort_unstable();
+        hashes.dedup();
+        hashes.shrink_to_fit();
+        Ok(Self { key, hashes })
     }
-    let program = Program::compile(system, lookup.computed_table.iter().copied())?;
-    Ok(rows.filter_map(|row| tuple(&program, cells, row)).collect())
+
+    pub(super) fn contains(&self, input: &Tuple) -> bool {
+        self.hashes.binary_search(&self.key.hash_one(input)).is_ok()
+    }
 }
 
 /// The rows of a computed table that cannot change: each is the only one to hold some input.

@@ -1,6 +1,6 @@
 //! Evaluates single constraints and lookups, and knows which of them read a cell.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
 use aureole_ir::{Circuit, ColumnKind, Expression, Selector};
 
@@ -10,7 +10,7 @@ use crate::{
     check::{
         cells::Cells,
         program::{self, Outcome, Program},
-        tables::{self, Tuple},
+        tables::{self, Table, Tuple},
     },
     expressions,
     limits::FINDING_READERS_MAX,
@@ -47,7 +47,7 @@ enum UnitKind {
     },
     Lookup {
         index: usize,
-        table: HashSet<Tuple>,
+        table: Table,
     },
     /// The other side of a lookup whose table depends on the witness.
     Table {
@@ -108,7 +108,7 @@ impl<F: Field> Units<F> {
                 simple: None,
                 kind: UnitKind::Lookup {
                     index,
-                    table: tables::rows(system, cells, lookup)?,
+                    table: Table::new(system, cells, lookup)?,
                 },
             });
         }
