@@ -6,8 +6,7 @@ use aureole_api::ceremony::MIDNIGHT;
 use aureole_api::internal::v1;
 use aureole_ledger::commands::FailAttempt;
 use aureole_ledger::{
-    AttemptRef, CeremonyParams, CircuitState, Command, Digest, Problem, State, TaskId, TaskKind,
-    WorkerId, codes,
+    AttemptRef, CeremonyParams, Command, Digest, Problem, State, TaskId, TaskKind, WorkerId, codes,
 };
 
 use crate::inner::Inner;
@@ -207,7 +206,7 @@ fn ceremony_files(state: &State, kind: &TaskKind) -> Vec<v1::CeremonyFile> {
     files.sort_by_key(|(name, params)| (*name, params.k));
     files.dedup();
     if let TaskKind::Prove { circuit, .. } = kind
-        && let Some(CircuitState::Ready(facts)) = state.circuit(circuit).map(|record| &record.state)
+        && let Some((_, facts)) = state.provable_circuit(circuit)
     {
         files.retain(|(_, params)| params.k >= facts.k);
         files.dedup_by_key(|(name, _)| *name);
@@ -248,10 +247,7 @@ fn work(state: &State, attempt: AttemptRef, allowance: Option<v1::Allowance>) ->
             })
         }
         TaskKind::Prove { circuit, input } => {
-            let record = state.circuit(&circuit)?;
-            let CircuitState::Ready(facts) = &record.state else {
-                return None;
-            };
+            let (record, facts) = state.provable_circuit(&circuit)?;
             Work::Prove(v1::Prove {
                 component: bytes(&record.plugin),
                 params: bytes(&record.params),

@@ -96,6 +96,7 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::RecordClaim { .. }
         | Command::WeighCircuit { .. }
         | Command::UseCircuit { .. }
+        | Command::OfferKey { .. }
         | Command::ConfigurePlugin { .. }
         | Command::Unused10(_)
         | Command::Unused19(_)

@@ -15,7 +15,7 @@ use tonic::Status;
 use crate::failures::Failures;
 use crate::limits::{
     ASSIGNMENTS_QUEUED_MAX, DUPLICATE_ID_SILENCE_MS, MISSED_MAX, MISSED_MS, STAGES_REMEMBERED_MAX,
-    WORKERS_MAX, WORKERS_REJOIN,
+    WARM_CIRCUITS_MAX, WORKERS_MAX, WORKERS_REJOIN,
 };
 
 /// An item of a worker's stream: an assignment or an error.
@@ -295,6 +295,15 @@ impl Hub {
             session.worker.warm = warm;
         }
         true
+    }
+
+    /// Notes that a worker has a circuit's keys, before its next heartbeat says so.
+    pub(crate) fn note_warm(&self, worker: &WorkerId, circuit: Digest) {
+        if let Some(session) = self.lock().sessions.get_mut(worker)
+            && session.worker.warm.len() < WARM_CIRCUITS_MAX
+        {
+            session.worker.warm.insert(circuit);
+        }
     }
 
     /// Gives a worker no further assignments. False when it is not joined.

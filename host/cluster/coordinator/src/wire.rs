@@ -247,7 +247,7 @@ pub(crate) fn completion(
     }
 }
 
-fn facts(prepared: &v1::CircuitPrepared) -> Result<CircuitFacts, WireError> {
+pub(crate) fn facts(prepared: &v1::CircuitPrepared) -> Result<CircuitFacts, WireError> {
     Ok(CircuitFacts {
         circuit_digest: digest("circuit", &prepared.circuit)?,
         key_digest: digest("key", &prepared.key)?,

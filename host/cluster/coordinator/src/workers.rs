@@ -7,6 +7,7 @@ mod complete;
 mod confirm;
 mod fail;
 mod measured;
+mod offers;
 mod parked;
 mod sealed;
 mod verifier;
@@ -318,6 +319,7 @@ impl Workers for WorkersService {
         &self,
         request: Request<v1::ProgressRequest>,
     ) -> Result<Response<v1::ProgressReply>, Status> {
+        let offered = v1::CircuitPrepared::offered_with(&request);
         let request = request.into_inner();
         let worker = wire::worker_id(&request.worker_id)?;
         let attempt = wire::attempt(request.attempt.as_ref())?;
@@ -328,6 +330,12 @@ impl Workers for WorkersService {
             self.inner.stalls.note_progress(&attempt);
             if self.inner.hub.stage(&attempt.task) != Some((attempt.attempt, stage)) {
                 self.inner.report_stage(attempt, stage);
+            }
+            if let Some(offered) = offered {
+                let taken = self
+                    .inner
+                    .take_offer(attempt, worker, wire::facts(&offered)?);
+                taken.await.map_err(|error| self.unavailable(&error))?;
             }
         }
         Ok(Response::new(v1::ProgressReply {}))

@@ -15,12 +15,12 @@ pub struct Ceiling {
 }
 
 impl Ceiling {
-    /// Refuses a proof that is estimated to take more. A circuit has no estimate until it is ready.
+    /// Refuses a proof that is estimated to take more. A circuit has no estimate until it has a key.
     ///
     /// # Errors
     /// `limits.cost`, with the estimate and the limit.
     pub fn admit(self, state: &State, circuit: &CircuitId) -> Result<(), Problem> {
-        let Some((_, facts)) = state.ready_circuit(circuit) else {
+        let Some((_, facts)) = state.provable_circuit(circuit) else {
             return Ok(());
         };
         let kind = TaskKind::Prove {

@@ -39,15 +39,15 @@ const _: () = assert!(
 /// version writes for empty values. `None` for an unsupported version.
 const fn lacking(version: u16) -> Option<&'static [u8]> {
     match version {
-        LEVEL_0_VERSION => Some(&[0; 16]),
-        8 | 9 => Some(&[0; 14]),
-        10 => Some(&[0; 13]),
-        11 => Some(&[0; 12]),
-        12 => Some(&[0; 10]),
-        13 => Some(&[0; 9]),
-        14 => Some(&[0; 6]),
-        15 => Some(&[0; 5]),
-        16 => Some(&[0; 2]),
+        LEVEL_0_VERSION => Some(&[0; 17]),
+        8 | 9 => Some(&[0; 15]),
+        10 => Some(&[0; 14]),
+        11 => Some(&[0; 13]),
+        12 => Some(&[0; 11]),
+        13 => Some(&[0; 10]),
+        14 => Some(&[0; 7]),
+        15 => Some(&[0; 6]),
+        16 => Some(&[0; 3]),
         STATE_VERSION => Some(&[]),
         _ => None,
     }

@@ -20,6 +20,7 @@ mod cluster;
 mod endings;
 mod log;
 mod measured;
+mod offers;
 mod plugins;
 mod quotas;
 mod restores;
@@ -46,6 +47,7 @@ pub use self::endings::{
     ExpireLease, ExpireTask, Expiry, FailAttempt, LoseLease, OutgrowWorker, RefuseTask,
 };
 pub use self::measured::{CompleteMeasured, FailMeasured};
+pub use self::offers::OfferKey;
 pub use self::plugins::{RegisterPlugin, SignPlugin};
 pub use self::restores::{BranchLog, LogBranch};
 pub use self::settings::ConfigurePlugin;
@@ -191,6 +193,7 @@ commands! {
     level 10: [
         ConfigurePlugin at now,
         UseCircuit at now,
+        OfferKey at now,
     ]
 }
 

@@ -138,7 +138,7 @@ impl<'a> Demand<'a> {
         let plugin = state.plugin_of(kind);
         let backend = plugin.and_then(|plugin| backends.get(&plugin));
         let k = match kind {
-            TaskKind::Prove { circuit, .. } => state.ready_circuit(circuit).map(|(_, it)| it.k),
+            TaskKind::Prove { circuit, .. } => state.provable_circuit(circuit).map(|(_, it)| it.k),
             TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. } => None,
         };
         Self {
@@ -175,6 +175,13 @@ impl<'a> Demand<'a> {
         prefer(&mut left, |view| outdoes_refusers(view, &setbacks, workers));
         left.retain(|view| view.takes_tasks());
         prefer(&mut left, |view| view.health == WorkerHealth::Healthy);
+        if setbacks.len() == 1
+            && last.code == codes::WORKER_TOO_SMALL
+            && !matches!(task.kind, TaskKind::Prove { .. })
+        {
+            // If it is large enough, too little was set aside, and it has kept the recorded circuit.
+            prefer(&mut left, |view| view.id == *last.worker);
+        }
         prefer(&mut left, |view| view.id != *last.worker);
         prefer(&mut left, |view| {
             setbacks.iter().all(|setback| view.id != *setback.worker)

@@ -10,9 +10,7 @@ use crate::limits::{
     DURATION_US_MAX, INSPECT_WORK_US, LONG_TASK_MS, MEMORY_ASSUMED_BYTES, MEMORY_CORRECTION_MAX,
     PREPARE_WORK_US, PROOF_WORK_US, SAMPLES_MAX, WORK_UNIT_NANOS,
 };
-use crate::{
-    CircuitId, CircuitRecord, CircuitState, Millis, Stage, State, TaskKind, TaskRecord, Timings,
-};
+use crate::{CircuitId, Millis, Stage, State, TaskKind, TaskRecord, Timings};
 
 /// Measurements of a circuit's proofs in this cluster, as moving averages over about the newest
 /// `SAMPLES_MAX`.
@@ -252,7 +250,7 @@ impl State {
         let TaskKind::Prove { circuit, .. } = kind else {
             return Need::guess(MEMORY_ASSUMED_BYTES);
         };
-        let known = self.ready_circuit(circuit);
+        let known = self.provable_circuit(circuit);
         let (predicted, measured) = known.map_or((0, 0), |(record, facts)| {
             (facts.memory_bytes, record.measured.peak_memory_bytes)
         });
@@ -291,7 +289,7 @@ impl State {
     fn proof_parts(&self, circuit: &CircuitId) -> Parts {
         let record = self.circuit(circuit);
         let measured = record.map(|record| record.measured).unwrap_or_default();
-        let work = record.map_or(0, work);
+        let work = self.provable_circuit(circuit).map_or(0, |(_, it)| it.work);
         let pace = self.pace();
         let (prove, basis) = match (measured.proofs, work) {
             (0, 0) => (PROOF_WORK_US, Basis::Assumed),
@@ -314,13 +312,6 @@ impl State {
             },
             basis,
         }
-    }
-}
-
-fn work(record: &CircuitRecord) -> u64 {
-    match &record.state {
-        CircuitState::Ready(facts) => facts.work,
-        CircuitState::Preparing | CircuitState::Rejected(_) => 0,
     }
 }
 

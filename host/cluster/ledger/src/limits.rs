@@ -367,3 +367,7 @@ pub const DELIVERIES_KEPT: usize = 100;
 /// Claims that are remembered for each service. A late write or a lagging replica can show an earlier
 /// one: this covers twenty minutes of the archive's claims, and four hours of the store's.
 pub const CLAIMS_KEPT: usize = 256;
+
+/// A proof begins with an unconfirmed key only while its tenant runs fewer attempts. Its result waits with its lease,
+/// so this bounds those leases. A busier tenant keeps its workers occupied anyway.
+pub const EARLY_ATTEMPTS_MAX: u64 = 32;

@@ -147,6 +147,8 @@ pub enum Outcome {
     PluginConfigured,
     /// The circuit's use is recorded.
     CircuitUsed,
+    /// The circuit's proofs may begin.
+    KeyOffered,
 }
 
 /// A leaf that a command appended to the log of proofs.

@@ -64,6 +64,8 @@ struct FreeWorker<'a> {
     waits_long: bool,
     /// The number and the memory of the long attempts that this plan adds.
     long_added: (u64, u64),
+    /// Its attempts that only wait.
+    idle: Vec<AttemptRef>,
 }
 
 /// The free capacity of all workers.
@@ -191,12 +193,14 @@ impl<'a> FreeWorkers<'a> {
         workers: &'a [WorkerView],
         parked: &BTreeSet<AttemptRef>,
     ) -> Self {
-        let mut idle = BTreeMap::<&WorkerId, Vec<&Lease>>::new();
-        for lease in parked
-            .iter()
-            .filter_map(|it| state.task(&it.task)?.lease_of(it.attempt))
-        {
-            idle.entry(&lease.worker).or_default().push(lease);
+        let mut idle = BTreeMap::<&WorkerId, Vec<(AttemptRef, &Lease)>>::new();
+        let offering = state.offers().map(|offer| &offer.attempt);
+        let waiting = parked.iter().chain(offering);
+        let leased = |it: &AttemptRef| Some((*it, state.task(&it.task)?.lease_of(it.attempt)?));
+        for (attempt, lease) in waiting.filter_map(leased) {
+            idle.entry(&lease.worker)
+                .or_default()
+                .push((attempt, lease));
         }
         let takes =
             |view: &&WorkerView| view.takes_tasks() && !state.distrust(&view.id).is_quarantined();
@@ -208,7 +212,7 @@ impl<'a> FreeWorkers<'a> {
             let idle = idle
                 .get(&view.id)
                 .filter(|_| view.health == WorkerHealth::Healthy);
-            for lease in idle.into_iter().flatten() {
+            for (_, lease) in idle.into_iter().flatten() {
                 attempts = attempts.saturating_sub(1);
                 threads = threads.saturating_sub(lease.threads.into());
                 memory_bytes = memory_bytes.saturating_sub(lease.memory_bytes);
@@ -225,6 +229,7 @@ impl<'a> FreeWorkers<'a> {
                 reserved: false,
                 waits_long: false,
                 long_added: (0, 0),
+                idle: idle.into_iter().flatten().map(|it| it.0).collect(),
             }
         });
         let places: Vec<_> = places.collect();
@@ -407,6 +412,7 @@ impl<'a> FreeWorker<'a> {
             .held_by(&self.view.id)
             .into_iter()
             .flat_map(|held| &held.attempts);
+        let attempts = attempts.filter(|attempt| !self.idle.contains(attempt));
         let long = attempts.filter_map(|attempt| {
             let task = state.task(&attempt.task)?;
             let bytes = task.lease_of(attempt.attempt)?.memory_bytes;

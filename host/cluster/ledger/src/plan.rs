@@ -22,12 +22,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::commands::{ExpireLease, ExpireTask, LeaseTask, RefuseTask, ReserveWorker};
+use crate::commands::{ExpireLease, ExpireTask, LeaseTask, OfferKey, RefuseTask, ReserveWorker};
 use crate::demand::Demand;
 use crate::fair::{Candidate, FairQueue};
 use crate::limits::{
-    LARGER_WORKER_WAIT_MS, PLAN_MAX, RESERVE_AFTER_MS, SPECULATION_FACTOR, STRAGGLER_FACTOR,
-    WORKER_RETURN_MS,
+    EARLY_ATTEMPTS_MAX, LARGER_WORKER_WAIT_MS, PLAN_MAX, RESERVE_AFTER_MS, SPECULATION_FACTOR,
+    STRAGGLER_FACTOR, WORKER_RETURN_MS,
 };
 use crate::place::{Fit, FreeWorkers, Only, Placed, larger_worker};
 use crate::{
@@ -144,6 +144,11 @@ impl<'a> Round<'a> {
                 queue.skip();
                 continue;
             };
+            let offer = self.state.offer_for(&task.kind);
+            if offer.is_some_and(|offer| !self.may_begin_early(task, offer)) {
+                queue.block(candidate.lane);
+                continue;
+            }
             let demand = self.demand(task);
             let digest = circuit_digest(self.state, &task.kind);
             match self.places.find(&demand, digest, queue.left(), &Only::Any) {
@@ -152,7 +157,8 @@ impl<'a> Round<'a> {
                     queue.take(self.state.charge_of(&task.kind));
                 }
                 Fit::Later => {
-                    if self.reservation.is_none() && is_overdue(task, self.now) {
+                    // A worker that is kept for such a proof could not confirm its key.
+                    if offer.is_none() && self.reservation.is_none() && is_overdue(task, self.now) {
                         commands.extend(self.reserve(task, &demand));
                     }
                     self.pass(queue, candidate, demand.holds_for_lane(&task.kind));
@@ -163,6 +169,13 @@ impl<'a> Round<'a> {
                 }
             }
         }
+    }
+
+    /// Says whether a proof may begin with an unconfirmed key. The confirmation gets its worker first.
+    fn may_begin_early(&self, proof: &TaskRecord, offer: &OfferKey) -> bool {
+        let preparation = self.state.task(&offer.attempt.task);
+        preparation.is_some_and(|task| task.lease().is_some())
+            && self.state.running_of(&proof.tenant) < EARLY_ATTEMPTS_MAX
     }
 
     /// Skips the next task and the rest of its lane. If this task needs more than the others in its
@@ -298,7 +311,7 @@ fn is_straggler(lease: &Lease, expected_ms: Millis, deadline: Millis, now: Milli
 pub(crate) fn circuit_digest<'a>(state: &'a State, kind: &TaskKind) -> Option<&'a Digest> {
     match kind {
         TaskKind::Prove { circuit, .. } => state
-            .ready_circuit(circuit)
+            .provable_circuit(circuit)
             .map(|(_, facts)| &facts.circuit_digest),
         TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. } => None,
     }

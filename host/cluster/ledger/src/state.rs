@@ -35,7 +35,7 @@ use self::spent::SpentKeys;
 pub(crate) use self::tenants::Names;
 use crate::audit::Trail;
 use crate::bill::Bills;
-use crate::commands::{LogBranch, SharedService};
+use crate::commands::{LogBranch, OfferKey, SharedService};
 use crate::{
     ArchiveMark, AttemptRef, CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest,
     Distrust, KeyId, KeyRecord, Millis, Pace, PluginRecord, PluginSettings, Priority, Reservation,
@@ -120,6 +120,8 @@ pub(crate) struct Facts {
     pub(crate) plugin_settings: BTreeMap<TenantId, BTreeMap<Digest, PluginSettings>>,
     /// The publishers that signed each plugin after its first one, oldest first.
     pub(crate) later_signers: BTreeMap<Digest, Vec<Signer>>,
+    /// The unconfirmed keys of circuits that are being prepared.
+    pub(crate) offers: BTreeMap<CircuitId, OfferKey>,
 }
 
 /// A ceremony's public parameters, for circuits of up to 2^k rows.
@@ -159,7 +161,7 @@ impl State {
     pub(crate) fn from_facts(facts: Facts) -> Self {
         let mut index = Index::default();
         for task in facts.tasks.values() {
-            index.insert(task, waits_for(&facts.circuits, task));
+            index.insert(task, waits_for(&facts.circuits, &facts.offers, task));
         }
         for circuit in facts.circuits.values() {
             index.count_circuit(circuit);
@@ -400,9 +402,20 @@ impl State {
     }
 
     /// Returns the tasks that wait for a circuit, in the order of their ids. They are queued when
-    /// it becomes ready and fail when it is rejected.
+    /// it becomes ready and fail when it is rejected. With an offered key they are queued or run meanwhile.
     pub fn waiting_for(&self, circuit: &CircuitId) -> Vec<TaskId> {
-        self.index.waiting_for(circuit)
+        let mut tasks = self.index.waiting_for(circuit);
+        if self.facts.offers.contains_key(circuit) {
+            let lane = Lane::Proof(*circuit);
+            let is_own = |id: &TaskId| self.task(id).is_some_and(|it| Lane::of(&it.kind) == lane);
+            let queued = self.queues().values().flat_map(|queue| queue.lane(lane));
+            let queued = queued.chain(self.due(Millis::MAX)).map(|key| key.task);
+            let running = self.leases_by_deadline().map(|(_, attempt)| attempt.task);
+            tasks.extend(queued.chain(running).filter(is_own));
+            tasks.sort_unstable();
+            tasks.dedup();
+        }
+        tasks
     }
 
     pub(crate) fn insert_task(&mut self, task: TaskRecord) {
@@ -410,8 +423,10 @@ impl State {
             usage.tasks += 1;
             usage.input_bytes = usage.input_bytes.saturating_add(task.input_bytes);
         }
-        self.index
-            .insert(&task, waits_for(&self.facts.circuits, &task));
+        self.index.insert(
+            &task,
+            waits_for(&self.facts.circuits, &self.facts.offers, &task),
+        );
         if let Some(idempotency) = &task.idempotency {
             self.facts.idempotency.insert(idempotency.key, task.id);
         }
@@ -428,8 +443,10 @@ impl State {
             if held.is_some_and(|held| held.task == *id) && task.phase() != TaskPhase::Queued {
                 self.facts.reservation = None;
             }
-            self.index
-                .insert(task, waits_for(&self.facts.circuits, task));
+            self.index.insert(
+                task,
+                waits_for(&self.facts.circuits, &self.facts.offers, task),
+            );
         }
     }
 
@@ -510,7 +527,7 @@ impl State {
         self.facts.circuits.get_mut(id)
     }
 
-    /// Moves the tasks that wait for a circuit to the queue, after the circuit became ready.
+    /// Moves the tasks that wait for a circuit to the queue, once it is ready or has an offered key.
     pub(crate) fn release_waiting(&mut self, circuit: &CircuitId) {
         for id in self.waiting_for(circuit) {
             self.update_task(&id, |_| {});
@@ -521,6 +538,7 @@ impl State {
 /// Returns the circuit that a queued proof has to wait for.
 fn waits_for(
     circuits: &BTreeMap<CircuitId, CircuitRecord>,
+    offers: &BTreeMap<CircuitId, OfferKey>,
     task: &TaskRecord,
 ) -> Option<CircuitId> {
     let TaskKind::Prove { circuit, .. } = task.kind else {
@@ -528,6 +546,6 @@ fn waits_for(
     };
     match circuits.get(&circuit).map(|record| &record.state) {
         Some(CircuitState::Ready(_)) => None,
-        _ => Some(circuit),
+        _ => (!offers.contains_key(&circuit)).then_some(circuit),
     }
 }

@@ -15,6 +15,7 @@ use crate::Coordinator;
 pub fn references(state: &State) -> Vec<Digest> {
     let mut found = Vec::new();
     found.extend(state.ceremonies().map(|(_, params)| params.digest));
+    found.extend(state.offers().map(|offer| offer.facts.circuit_digest));
     state
         .plugins()
         .for_each(|plugin| of_plugin(plugin, &mut found));

@@ -82,6 +82,7 @@ impl Inner {
         self: &Arc<Self>,
         reported: Reported,
     ) -> Result<Option<v1::CompleteReply>, ProposeError> {
+        self.wait_for_key(&reported).await;
         // Lock the proof: the ledger knows its task only after the completion is applied.
         let turn = match &reported.completion {
             Completion::Proved { proof, .. } => Some(self.turns.take(*proof).await),

@@ -22,13 +22,18 @@ impl Inner {
     pub(super) fn park(&self, attempt: AttemptRef) -> Option<Parked<'_>> {
         let now = self.clock.now();
         let wait = self.facts.read(|state| wait(state, attempt, now))?;
+        Some(self.park_for(attempt, wait))
+    }
+
+    /// Parks an attempt in any case.
+    pub(super) fn park_for(&self, attempt: AttemptRef, wait: Duration) -> Parked<'_> {
         self.hub.set_parked(attempt, true);
         self.facts.wake.notify_one();
-        Some(Parked {
+        Parked {
             inner: self,
             attempt,
             wait,
-        })
+        }
     }
 }
 

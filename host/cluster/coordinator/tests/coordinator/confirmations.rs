@@ -1,12 +1,12 @@
-//! A verifying key that the leader only reads needs the word of two workers.
+//! A verifying key that the leader only reads needs the word of two workers. Proofs may begin before, but not end.
 
 use std::time::Duration;
 
 use aureole_api::internal::v1;
-use aureole_ledger::commands::RegisterCircuit;
-use aureole_ledger::{Digest, TaskPhase, TenantId};
+use aureole_ledger::commands::{RaiseLevel, RegisterCircuit, SubmitTask};
+use aureole_ledger::{CircuitId, Digest, LEVEL, Priority, State, TaskPhase, TenantId};
 
-use crate::kit::{MEMORY, Node, Worker, attempt_of, facts, task_id};
+use crate::kit::{MEMORY, Node, PROOF, Worker, attempt, attempt_of, facts, proved, task_id};
 
 const TASK: u8 = 5;
 
@@ -33,6 +33,12 @@ async fn completes(
     held: v1::AttemptId,
     key: &[u8],
 ) -> Option<String> {
+    let result = v1::complete_request::Result::CircuitPrepared(prepared(node, key).await);
+    let refused = worker.complete(held, result).await;
+    refused.map(|problem| problem.code)
+}
+
+async fn prepared(node: &Node, key: &[u8]) -> v1::CircuitPrepared {
     let store = async |bytes: &[u8]| {
         node.depot
             .put(bytes.to_vec())
@@ -41,21 +47,154 @@ async fn completes(
             .as_bytes()
             .to_vec()
     };
-    let prepared = v1::CircuitPrepared {
+    v1::CircuitPrepared {
         circuit: store(b"circuit").await,
         key: Digest::of(key).as_bytes().to_vec(),
         report: store(br#"{"verifying_key": "00"}"#).await,
         k: facts().k,
         proof_bytes: facts().proof_bytes,
         ..v1::CircuitPrepared::default()
+    }
+}
+
+/// A node with the proofs 1 and 2 of a new circuit, and the worker that has offered a key for it.
+async fn offered(key: &[u8]) -> (Node, Worker) {
+    let node = Node::ready().await;
+    let _ = node
+        .coordinator
+        .propose(RaiseLevel { level: LEVEL })
+        .await
+        .unwrap();
+    let mut worker = node.join("a").await;
+    register(&node).await;
+    for task in [1, 2] {
+        let submit = SubmitTask {
+            task: task_id(task),
+            circuit: CircuitId::of(&Digest::of(b"component"), &Digest::of(b"large")),
+            input: Digest::of(b"sealed"),
+            priority: Priority::DEFAULT,
+            idempotency: None,
+            now: 1_000_000,
+            tenant: TenantId::default(),
+            deadline: None,
+            input_bytes: 0,
+        };
+        let _ = node.coordinator.propose(submit).await.unwrap();
+    }
+    let mut request = tonic::Request::new(v1::ProgressRequest {
+        worker_id: worker.id.clone(),
+        attempt: Some(attempt_of(&worker.lease().await)),
+        stage: v1::Stage::Keygen.into(),
+    });
+    prepared(&node, key).await.offer_with(&mut request);
+    worker.client.progress(request).await.unwrap();
+    (node, worker)
+}
+
+/// Sends a valid proof 1, and returns once the leader holds it: the worker's only slot then goes to proof 2.
+async fn held_proof(
+    node: &Node,
+    worker: &mut Worker,
+) -> tokio::task::JoinHandle<v1::CompleteReply> {
+    let lease = worker.lease().await;
+    assert_eq!((attempt_of(&lease), lease.threads), (attempt(1, 1), 2));
+    let proof = node.depot.put(PROOF.to_vec()).await.unwrap();
+    let public_inputs = node.depot.put(b"public inputs".to_vec()).await.unwrap();
+    let request = v1::CompleteRequest {
+        worker_id: worker.id.clone(),
+        attempt: lease.attempt,
+        result: Some(proved(&proof, &public_inputs)),
+        ..v1::CompleteRequest::default()
     };
-    let refused = worker
-        .complete(
-            held,
-            v1::complete_request::Result::CircuitPrepared(prepared),
-        )
+    let mut client = node.client();
+    let reply = tokio::spawn(async move { client.complete(request).await.unwrap().into_inner() });
+    assert_eq!(attempt_of(&worker.lease().await), attempt(2, 1));
+    reply
+}
+
+/// The phase of proof 1, and the size of the log of proofs.
+fn served(node: &Node) -> (TaskPhase, u64) {
+    (
+        node.task(1).phase(),
+        node.coordinator.read(|state| state.log().size()),
+    )
+}
+
+#[tokio::test]
+async fn a_proof_begins_with_an_offered_key_and_ends_when_the_second_worker_has_confirmed_it() {
+    let (node, mut first) = offered(b"key").await;
+    let reply = held_proof(&node, &mut first).await;
+    let mut second = node.join("b").await;
+    assert_eq!(
+        completes(&node, &mut first, attempt(TASK, 1), b"key").await,
+        None
+    );
+    assert_eq!(served(&node), (TaskPhase::Running, 0));
+
+    assert_eq!(makes(&node, &mut second, b"key").await, None);
+    assert_eq!(reply.await.unwrap().refused, None);
+    assert_eq!(
+        (served(&node), node.task(1).attempt),
+        ((TaskPhase::Done, 1), 1)
+    );
+}
+
+#[tokio::test]
+async fn a_proof_with_a_wrong_key_is_dropped_and_its_task_waits_again_without_blame() {
+    let (node, mut first) = offered(b"lie").await;
+    let reply = held_proof(&node, &mut first).await;
+    let mut second = node.join("b").await;
+    assert_eq!(
+        completes(&node, &mut first, attempt(TASK, 1), b"lie").await,
+        None
+    );
+    assert_eq!(
+        makes(&node, &mut second, b"key").await.unwrap(),
+        "circuit.key_mismatch"
+    );
+
+    assert!(reply.await.unwrap().refused.is_some());
+    assert_eq!(
+        (served(&node), node.task(1).strikes),
+        ((TaskPhase::Queued, 0), 0)
+    );
+    assert_eq!(node.coordinator.read(State::waiting_count), 2);
+    assert_eq!(first.heartbeat(&[attempt(2, 1)]).await, [attempt(2, 1)]);
+}
+
+#[tokio::test]
+async fn a_proof_is_made_again_if_the_confirmed_key_is_not_the_offered_one() {
+    let (node, mut first) = offered(b"lie").await;
+    let reply = held_proof(&node, &mut first).await;
+    let mut second = node.join("b").await;
+    assert_eq!(
+        completes(&node, &mut first, attempt(TASK, 1), b"key").await,
+        None
+    );
+    assert_eq!(makes(&node, &mut second, b"key").await, None);
+    assert!(reply.await.unwrap().refused.is_some());
+    node.until(1, |task| task.attempt == 2).await;
+    assert_eq!(served(&node), (TaskPhase::Running, 0));
+}
+
+#[tokio::test]
+async fn running_and_queued_proofs_fail_with_their_circuit_also_under_the_next_leader() {
+    let (node, mut worker) = offered(b"key").await;
+    let running = [attempt(TASK, 1), attempt_of(&worker.lease().await)];
+    drop(worker);
+    let node = node.restart().await;
+    let mut worker = Worker::join(node.client(), "a", &running).await;
+    assert_eq!(served(&node), (TaskPhase::Running, 0));
+    worker
+        .fail(attempt(TASK, 1), "plugin.nondeterministic", false)
         .await;
-    refused.map(|problem| problem.code)
+    for task in [1, 2] {
+        assert_eq!(
+            node.task(task).problem().unwrap().code,
+            "plugin.nondeterministic"
+        );
+    }
+    assert_eq!(node.coordinator.read(|state| state.offers().count()), 0);
 }
 
 #[tokio::test]

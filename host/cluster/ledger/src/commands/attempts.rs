@@ -313,7 +313,7 @@ impl State {
             return false;
         };
         let ready = match task.kind {
-            TaskKind::Prove { circuit, .. } => self.ready_circuit(&circuit).is_some(),
+            TaskKind::Prove { circuit, .. } => self.provable_circuit(&circuit).is_some(),
             TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. } => true,
         };
         ready && not_before <= now

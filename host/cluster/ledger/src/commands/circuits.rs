@@ -132,6 +132,7 @@ impl State {
             record.state = CircuitState::Ready(facts);
         }
         self.refuse_waiting(circuit, now);
+        self.close_offer(circuit, Some(&facts), now);
         self.release_waiting(circuit);
     }
 
@@ -141,6 +142,7 @@ impl State {
             record.state = CircuitState::Rejected(problem.clone());
         }
         self.update_spare(circuit, |spare| spare.is_usable = false);
+        self.close_offer(circuit, None, now);
         for task in self.waiting_for(circuit) {
             self.finish_task(&task, TaskState::Failed(problem.clone()), now);
         }

@@ -272,7 +272,7 @@ impl State {
                 stop: Vec::new(),
             };
         };
-        let stop = others(task, attempt.attempt);
+        let (kind, stop) = (task.kind, others(task, attempt.attempt));
         let strikes = task.strikes + u32::from(cost == Cost::Strike);
         let returns = task.returns + u32::from(cost == Cost::Return);
         let losses = self.losses(id).saturating_add(1);
@@ -301,6 +301,11 @@ impl State {
             }
         });
         let Some(verdict) = verdict else {
+            if let TaskKind::PrepareCircuit { circuit } = kind
+                && problem.code != codes::KEY_UNCONFIRMED
+            {
+                self.close_offer(&circuit, None, now);
+            }
             return Outcome::AttemptEnded {
                 requeued: true,
                 stop: Vec::new(),
@@ -311,6 +316,13 @@ impl State {
             requeued: false,
             stop,
         }
+    }
+
+    /// Ends an attempt and queues its task again. It counts towards no limit and no quota.
+    pub(super) fn take_back(&mut self, attempt: AttemptRef, problem: &Problem, now: Millis) {
+        self.settle_attempt(attempt, Charge::Outage, now);
+        self.end_attempt_record(attempt, Some(problem.clone()), now);
+        self.update_task(&attempt.task, |task| release(task, attempt.attempt, 0));
     }
 
     /// Fails a task, and rejects the plugin that it inspects or the circuit that it prepares.

@@ -28,7 +28,7 @@ impl State {
         let TaskKind::Prove { circuit, .. } = task.kind else {
             return Ok(None);
         };
-        // A proof is leased only when its circuit is ready, and a ready circuit stays ready.
+        // This refuses a proof whose key is only offered.
         let ready = self.ready_circuit(&circuit);
         let (_, facts) = ready.ok_or(Refusal::UnknownCircuit(circuit))?;
         let build = Digest::of(acceptance.verifier.as_bytes());

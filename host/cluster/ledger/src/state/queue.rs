@@ -120,6 +120,10 @@ impl TenantQueue {
         self.heads.iter().copied()
     }
 
+    pub(super) fn lane(&self, lane: Lane) -> impl Iterator<Item = QueueKey> {
+        self.lanes.get(&lane).into_iter().flatten().copied()
+    }
+
     /// Returns each lane, and how many tasks it has.
     pub(crate) fn sizes(&self) -> impl Iterator<Item = (Lane, u64)> {
         let size = |(lane, keys): (&Lane, &BTreeSet<_>)| (*lane, keys.len() as u64);

@@ -248,7 +248,7 @@ fn has_variants<T: DeserializeOwned>(by_level: [usize; LEVELS]) {
 /// `Command::level`.
 #[test]
 fn each_level_has_its_commands_and_what_stands_in_them() {
-    has_variants::<Command>([34, 36, 36, 37, 38, 40, 41, 43, 44, 46, 48]);
+    has_variants::<Command>([34, 36, 36, 37, 38, 40, 41, 43, 44, 46, 49]);
     has_variants::<Act>([12, 13, 13, 13, 13, 13, 13, 13, 13, 13, 14]);
     has_variants::<Completion>([3; LEVELS]);
     has_variants::<Expiry>([3; LEVELS]);

@@ -1,0 +1,90 @@
+//! Lets a circuit's proofs begin with a key that is not confirmed yet.
+//!
+//! The circuit stays `Preparing`, so no client sees the key, and no proof can complete or enter the log of proofs.
+//! If the preparation does not complete with that key, the proofs wait for their circuit again, at no charge.
+
+use serde::{Deserialize, Serialize};
+
+use super::Step;
+use crate::{
+    AttemptRef, CircuitFacts, CircuitId, CircuitRecord, Millis, Outcome, Problem, Refusal, State,
+    TaskKind, TaskRecord, WorkerId, codes,
+};
+
+/// Records the key that a running preparation has made. The attempt only waits from now on, so it takes nothing of
+/// its worker. While an earlier offer stands, this changes nothing.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OfferKey {
+    /// The attempt of the preparation.
+    pub attempt: AttemptRef,
+    /// The worker that holds the lease.
+    pub worker: WorkerId,
+    /// What the preparation found. It has no report yet.
+    pub facts: CircuitFacts,
+    /// When the command was proposed.
+    pub now: Millis,
+}
+
+// === impl OfferKey ===
+
+impl OfferKey {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (task, _) = state.check_holder(self.attempt, &self.worker)?;
+        let TaskKind::PrepareCircuit { circuit } = task.kind else {
+            return Err(Refusal::CompletionMismatch(task.id));
+        };
+        state.check_unrevoked(&self.facts.key_digest)?;
+        let offers = &mut state.facts_mut().offers;
+        offers.entry(circuit).or_insert_with(|| self.clone());
+        state.release_waiting(&circuit);
+        Ok(Outcome::KeyOffered)
+    }
+}
+
+// === impl State ===
+
+impl State {
+    /// Returns the keys that wait for their confirmation.
+    pub fn offers(&self) -> impl Iterator<Item = &OfferKey> {
+        self.facts().offers.values()
+    }
+
+    /// Returns the unconfirmed key that a proof would be made with.
+    pub fn offer_for(&self, kind: &TaskKind) -> Option<&OfferKey> {
+        match kind {
+            TaskKind::Prove { circuit, .. } => self.facts().offers.get(circuit),
+            TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. } => None,
+        }
+    }
+
+    /// Returns the record and the facts of a circuit whose proofs may run. Its key may be unconfirmed.
+    pub fn provable_circuit(&self, id: &CircuitId) -> Option<(&CircuitRecord, &CircuitFacts)> {
+        let offered = || Some((self.circuit(id)?, &self.facts().offers.get(id)?.facts));
+        self.ready_circuit(id).or_else(offered)
+    }
+
+    /// Ends a circuit's offer. Unless it has the `confirmed` key, the attempts that used it end too.
+    pub(super) fn close_offer(
+        &mut self,
+        circuit: &CircuitId,
+        confirmed: Option<&CircuitFacts>,
+        now: Millis,
+    ) {
+        let proofs = self.waiting_for(circuit);
+        let Some(offer) = self.facts_mut().offers.remove(circuit) else {
+            return;
+        };
+        let key = |facts: &CircuitFacts| (facts.circuit_digest, facts.key_digest);
+        if confirmed.map(key) == Some(key(&offer.facts)) {
+            return;
+        }
+        let problem = Problem::new(codes::HANDED_BACK, "the circuit's key was not confirmed");
+        for id in proofs {
+            for attempt in self.task(&id).map(TaskRecord::running).unwrap_or_default() {
+                self.take_back(attempt, &problem, now);
+            }
+            // Moves it out of the queue.
+            self.update_task(&id, |_| {});
+        }
+    }
+}
