@@ -109,11 +109,13 @@ impl Host {
         Ok(described.map_err(refused)?.value)
     }
 
-    /// The circuit's bytes as the plugin records them.
-    pub(crate) async fn record(&self, params: &Value) -> Answer<Vec<u8>> {
+    /// The circuit's bytes, on which two runs of the plugin agree.
+    async fn record(&self, params: &Value) -> Answer<Vec<u8>> {
         let params = params.to_string().into_bytes();
-        let circuit = self.bench.sandboxes.circuit(&self.component, &params).await;
-        Ok(circuit.map_err(refused)?.value)
+        let runs = self.bench.sandboxes.record(&self.component, &params).await;
+        let (first, second) = runs.map_err(refused)?;
+        second.confirm(&first.value).await.map_err(refused)?;
+        Ok(first.value)
     }
 
     /// Records a circuit and checks it.

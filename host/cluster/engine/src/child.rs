@@ -94,8 +94,15 @@ fn serve(kind: Kind) -> Result<(), String> {
                 limits,
                 code_dir,
                 show_panics,
+                at_first,
             },
-        ) => Box::new(sandbox::Plugins::new(limits, &code_dir, show_panics)?),
+        ) => {
+            let plugins = sandbox::Plugins::new(limits, &code_dir, show_panics)?;
+            if let Some(at_first) = at_first {
+                plugins.begin_small(*at_first, connection.clone());
+            }
+            Box::new(plugins)
+        }
         (
             Kind::Prover,
             Role::Prover {

@@ -44,6 +44,6 @@ pub use pipeline::{Pipeline, ProvedInput};
 pub use problem::{Problem, clean_problem, clean_problem_at};
 pub use process::ChildCommand;
 pub use provers::{FileGroup, Proved, Provers, ProversConfig, Session, SharedFiles, Verdicts};
-pub use sandboxes::{Sandboxes, SandboxesConfig, Timed};
+pub use sandboxes::{Sandboxes, SandboxesConfig, SecondRun, Timed};
 pub use transit::{Transit, Witnessed};
 pub use unsatisfied::Unsatisfied;

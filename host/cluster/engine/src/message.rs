@@ -31,6 +31,9 @@ pub(crate) enum Request {
     Describe { component: Key },
     /// Sandbox child: the circuit. Blobs: parameters. Reply: [`Reply::Made`].
     Circuit { component: Key },
+    /// Sandbox child: the named regions and then the circuit, from one instance. Blobs: parameters. Reply:
+    /// [`Reply::Made`], with both.
+    CircuitAgain { component: Key },
     /// Sandbox child: the regions' names. Blobs: parameters. Reply: [`Reply::Made`].
     Annotate { component: Key },
     /// Sandbox process: returns the named regions of a circuit. Blobs: parameters. Reply:
@@ -49,6 +52,7 @@ pub(crate) enum Request {
     SecondPhase { component: Key },
     /// Prover child, after [`Reply::NeedSecondPhase`]: continue. Blobs: the second phase, or
     /// nothing to give up. Replies: those of the request that waits.
+    /// Sandbox child, after [`Reply::NeedMemory`]: the same, without blobs.
     Resume,
     /// Prover child: check and keep a circuit, before any other request for it. Blobs: none, or the circuit's
     /// canonical bytes. Reply: [`Reply::Measured`].
@@ -64,7 +68,7 @@ pub(crate) enum Request {
     Prepare {
         circuit: Key,
         proving: bool,
-        /// Whether the report on a large circuit gets its verifying key.
+        /// Whether the report gets the lints, and a large circuit's verifying key.
         export: bool,
         /// Threads to use, at most the child's number; 0 means all.
         threads: u32,
@@ -133,6 +137,8 @@ pub(crate) enum Reply {
     /// The request waits for [`Request::Resume`] with the second phase of the witness. Blobs: the challenges, 32
     /// bytes each.
     NeedSecondPhase,
+    /// The plugin has outgrown the usual memory, and waits for [`Request::Resume`].
+    NeedMemory,
     /// A line that a plugin printed, before the final reply. Only a sandbox with `show_panics` sends it.
     Printed { line: String },
     /// The plugin, the parameters, the circuit or the input is to blame.
@@ -237,6 +243,8 @@ pub(crate) enum Role {
         limits: aureole_runtime::Limits,
         code_dir: PathBuf,
         show_panics: bool,
+        /// The limits until the parent has answered [`Reply::NeedMemory`].
+        at_first: Option<Box<aureole_runtime::Limits>>,
     },
     /// Makes keys and proofs, and verifies proofs.
     Prover {
@@ -300,7 +308,8 @@ pub struct Prepared {
     pub two_phases: bool,
     /// Exact length of every proof.
     pub proof_bytes: u32,
-    /// The circuit's report for users: digests, shape, gates, public inputs, estimate.
+    /// The circuit's report for users: digests, shape, gates, public inputs, estimate. Only
+    /// [`Provers::prepare_with`](crate::Provers::prepare_with) fills in its lints.
     pub report: CircuitReport,
     /// Microseconds that making the keys took; zero when they were warm.
     pub keygen_micros: u64,

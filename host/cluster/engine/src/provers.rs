@@ -208,16 +208,24 @@ impl Provers {
     /// [`Error::Refused`] with an `ir.*`, `limits.*` or `circuit.*` code, [`Error::TooSmall`], and the
     /// errors of a child process.
     pub async fn prepare(&self, circuit: &[u8]) -> Result<Prepared, Error> {
-        self.load(circuit).await?.prepare(Keys::Proving).await
+        self.load(&Digest::of(circuit), circuit)
+            .await?
+            .prepare(Keys::Proving)
+            .await
     }
 
-    /// As [`Provers::prepare`], with fewer threads than the process has; 0 is all of them. The report on a large
-    /// circuit gets the verifying key of stock halo2, if its backend can read one.
+    /// As [`Provers::prepare`], with fewer threads than the process has; 0 is all of them. The report gets
+    /// the lints. That on a large circuit also gets the verifying key, if stock halo2 can read one and has confirmed it.
     ///
     /// # Errors
     /// As [`Provers::prepare`].
-    pub async fn prepare_with(&self, circuit: &[u8], threads: u32) -> Result<Prepared, Error> {
-        self.load(circuit)
+    pub async fn prepare_with(
+        &self,
+        digest: &Digest,
+        circuit: &[u8],
+        threads: u32,
+    ) -> Result<Prepared, Error> {
+        self.load(digest, circuit)
             .await?
             .with_threads(threads)
             .prepare(Keys::Exported)
@@ -225,8 +233,8 @@ impl Provers {
     }
 
     /// Takes a process, and has it check a circuit that may not be in the depot yet.
-    pub async fn load(&self, circuit: &[u8]) -> Result<Session, Error> {
-        let mut session = self.open(&Digest::of(circuit)).await?;
+    pub async fn load(&self, digest: &Digest, circuit: &[u8]) -> Result<Session, Error> {
+        let mut session = self.open(digest).await?;
         session.measure(Some(circuit)).await?;
         Ok(session)
     }

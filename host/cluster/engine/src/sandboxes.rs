@@ -15,11 +15,12 @@
 
 mod code;
 mod large;
+mod recording;
 mod share;
 mod unsaved;
 
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use aureole_runtime::{Description, Limits};
@@ -37,11 +38,11 @@ use crate::limits::{
 };
 use crate::message::{Key, Reply, Request, Role, Start};
 use crate::pool::{Lease, Pool};
-use crate::problem::Problem;
 use crate::process::ChildCommand;
 use crate::transit::{Held, Transit};
 use code::Code;
-use large::Room;
+use large::{Room, Turn};
+pub use recording::SecondRun;
 use share::Shares;
 
 /// How plugins are run.
@@ -90,6 +91,8 @@ struct Inner {
     shares: Shares,
     /// The free part of `large_bytes`, in MiB.
     large: Semaphore,
+    /// The processes for the latest large circuit's witnesses, with their plugins' memory.
+    large_pool: Mutex<Option<(u64, Pool)>>,
 }
 
 /// A result, and the time the plugin took for it.
@@ -105,7 +108,7 @@ pub struct Timed<T> {
 /// idle process instead of starting another.
 struct Called {
     lease: Lease,
-    _place: OwnedSemaphorePermit,
+    _place: Option<OwnedSemaphorePermit>,
 }
 
 const WITNESS: &str = "computing the witness";
@@ -136,7 +139,7 @@ impl SandboxesConfig {
         config.with_call_time(call_time)
     }
 
-    fn pool(&self) -> Pool {
+    fn pool(&self, at_first: Option<Limits>) -> Pool {
         let start = Start {
             memory_bytes: self.memory_bytes,
             cpu_seconds: None,
@@ -146,6 +149,7 @@ impl SandboxesConfig {
                 limits: self.limits.clone(),
                 code_dir: self.code_dir.clone(),
                 show_panics: self.show_panics,
+                at_first: at_first.map(Box::new),
             },
         };
         Pool::new(self.command.clone(), Kind::Sandbox, start, self.size)
@@ -170,13 +174,14 @@ impl Sandboxes {
     /// [`Error::CodeCache`].
     pub fn new(config: SandboxesConfig, depot: SharedBlobs) -> Result<Self, Error> {
         let code = Code::open(config.clone(), depot)?;
-        let pool = config.pool();
+        let pool = config.pool(None);
         let shares = Shares::new(config.size);
         Ok(Self {
             pool,
             room: Room::usual(&config),
             inner: Arc::new(Inner {
                 large: Semaphore::new(large::mebibytes(config.large_bytes) as usize),
+                large_pool: Mutex::default(),
                 config,
                 code,
                 shares,
@@ -236,55 +241,6 @@ impl Sandboxes {
         }
     }
 
-    /// Calls [`Sandboxes::circuit`] twice and compares. A plugin's circuit must not change from
-    /// call to call, or two workers would make different keys.
-    ///
-    /// # Errors
-    /// [`Error::Refused`] with `plugin.nondeterministic` too.
-    pub async fn recorded(
-        &self,
-        component: &Digest,
-        params: &[u8],
-    ) -> Result<Timed<Vec<u8>>, Error> {
-        let first = self.circuit(component, params).await?;
-        self.confirmed(first, component, params).await
-    }
-
-    /// The second half of [`Sandboxes::recorded`].
-    pub async fn confirmed(
-        &self,
-        first: Timed<Vec<u8>>,
-        component: &Digest,
-        params: &[u8],
-    ) -> Result<Timed<Vec<u8>>, Error> {
-        let second = self.circuit(component, params).await?;
-        agreed(first, &second)
-    }
-
-    /// The canonical bytes of a plugin's circuit for parameters, not checked yet. Its size is unknown, so a plugin that
-    /// outgrows the usual limits is called again with the largest.
-    ///
-    /// # Errors
-    /// [`Error::Refused`], and the errors of a child process.
-    pub async fn circuit(
-        &self,
-        component: &Digest,
-        params: &[u8],
-    ) -> Result<Timed<Vec<u8>>, Error> {
-        let request = Request::Circuit {
-            component: Key(*component.as_bytes()),
-        };
-        let (blobs, during) = ([params], "recording the circuit");
-        match self.make(component, &request, &blobs, during).await {
-            Err(error) if large::is_outgrown(&error) => {
-                self.with_memory(u64::MAX)
-                    .make(component, &request, &blobs, during)
-                    .await
-            }
-            done => done,
-        }
-    }
-
     /// The encoded names of a circuit's regions.
     ///
     /// # Errors
@@ -295,22 +251,6 @@ impl Sandboxes {
         params: &[u8],
     ) -> Result<Timed<Vec<u8>>, Error> {
         let request = Request::Annotate {
-            component: Key(*component.as_bytes()),
-        };
-        self.make(component, &request, &[params], "naming the regions")
-            .await
-    }
-
-    /// The circuit's named regions with their rows, as JSON.
-    ///
-    /// # Errors
-    /// [`Error::Refused`], and the errors of a child process.
-    pub async fn regions(
-        &self,
-        component: &Digest,
-        params: &[u8],
-    ) -> Result<Timed<Vec<u8>>, Error> {
-        let request = Request::Regions {
             component: Key(*component.as_bytes()),
         };
         self.make(component, &request, &[params], "naming the regions")
@@ -425,44 +365,39 @@ impl Sandboxes {
         blobs: &[&[u8]],
         during: &'static str,
     ) -> Result<(Called, Reply, Blobs), Error> {
-        let _memory = self.take_memory().await?;
-        let called = self.call_now(component, request, blobs, during).await;
-        called.map_err(|error| self.room.blame(error))
+        self.call_in_turn(component, (request, blobs), during, Turn::Any)
+            .await
     }
 
     /// Calls a child; compiles the component first if the child has no code for it.
-    async fn call_now(
+    async fn call_in_turn(
         &self,
         component: &Digest,
-        request: &Request,
-        blobs: &[&[u8]],
+        call: (&Request, &[&[u8]]),
         during: &'static str,
+        turn: Turn,
     ) -> Result<(Called, Reply, Blobs), Error> {
         let key = Key(*component.as_bytes());
-        let limit = self.room.timeout;
-        let place = self.inner.shares.take(key).await?;
+        let mut claim = self.claim(turn).await?;
+        // Other calls hold memory while they wait for a permit, so a call that may wait for memory must hold none.
+        let place = match self.room.grows {
+            true => None,
+            false => Some(self.inner.shares.take(key).await?),
+        };
         let mut lease = self.pool.take(Some(key)).await?;
-        let (mut reply, mut answer) = lease
-            .call(request, blobs, during, limit, &mut |_| {})
-            .await?;
+        let (mut reply, mut answer) = claim.call(&mut lease, call, during).await?;
         let found = !matches!(reply, Reply::NeedCode);
         self.inner.config.meters.looked("code", found);
         if !found {
             self.compile(component).await?;
-            (reply, answer) = lease
-                .call(request, blobs, during, limit, &mut |_| {})
-                .await?;
+            (reply, answer) = claim.call(&mut lease, call, during).await?;
         }
         if matches!(reply, Reply::NeedCode) {
             // The disk did not take the code, or the child cannot read it there.
             let code = self.inner.code.in_memory(component).await?;
             let load = Request::Load { component: key };
-            lease
-                .call(&load, &[&code], during, limit, &mut |_| {})
-                .await?;
-            (reply, answer) = lease
-                .call(request, blobs, during, limit, &mut |_| {})
-                .await?;
+            claim.call(&mut lease, (&load, &[&code]), during).await?;
+            (reply, answer) = claim.call(&mut lease, call, during).await?;
         }
         lease.has(key);
         let called = Called {
@@ -473,63 +408,9 @@ impl Sandboxes {
     }
 }
 
-/// Checks that two recordings are equal, and returns one with the time of both.
-fn agreed(first: Timed<Vec<u8>>, second: &Timed<Vec<u8>>) -> Result<Timed<Vec<u8>>, Error> {
-    if first.value == second.value {
-        let took = first.took + second.took;
-        return Ok(Timed { took, ..first });
-    }
-    let digest = |made: &Timed<Vec<u8>>| Digest::of(&made.value);
-    let detail = format!(
-        "two calls with the same parameters returned different circuits: {} and {}",
-        digest(&first),
-        digest(second)
-    );
-    Err(Error::Refused(Problem::new(
-        "plugin.nondeterministic",
-        detail,
-    )))
-}
-
 /// Forwards a plugin's log; never called for a call that had an input.
 fn show(component: &Digest, log: &[String]) {
     for line in log {
         tracing::info!(%component, line, "plugin log");
-    }
-}
-
-#[cfg(test)]
-#[allow(clippy::unwrap_used, reason = "tests")]
-mod tests {
-    //! A plugin in a sandbox is deterministic, so the comparison is tested on its own.
-
-    use super::*;
-
-    fn made(value: &[u8]) -> Timed<Vec<u8>> {
-        Timed {
-            value: value.to_vec(),
-            took: Duration::from_millis(1),
-        }
-    }
-
-    #[test]
-    fn two_equal_recordings_are_one_circuit() {
-        let agreed = agreed(made(b"same"), &made(b"same")).unwrap();
-        assert_eq!(
-            (agreed.value.as_slice(), agreed.took),
-            (&b"same"[..], Duration::from_millis(2))
-        );
-    }
-
-    #[test]
-    fn two_different_recordings_reject_the_plugin_for_good() {
-        let (problem, retryable) = agreed(made(b"one"), &made(b"other"))
-            .unwrap_err()
-            .to_problem();
-        assert_eq!(problem.code, "plugin.nondeterministic");
-        assert!(!retryable);
-        for said in [&b"one"[..], b"other"] {
-            assert!(problem.detail.contains(&Digest::of(said).to_string()));
-        }
     }
 }

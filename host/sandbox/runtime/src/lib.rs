@@ -32,6 +32,8 @@ mod cache;
 mod engine;
 #[cfg(any(feature = "sandbox", feature = "portable"))]
 mod error;
+#[cfg(feature = "sandbox")]
+mod growth;
 mod limits;
 #[cfg(feature = "sandbox")]
 mod plugin;

@@ -164,6 +164,35 @@ impl Plugin {
         )
     }
 
+    /// The names of the regions, unless the plugin refuses them, and then the circuit, from one instance.
+    ///
+    /// New instances all behave alike. Here the circuit follows an earlier layout, as a proof follows its key under
+    /// stock halo2. So it differs from that of [`Plugin::circuit`] if it depends on the order of a `HashMap`.
+    ///
+    /// # Errors
+    /// As for [`Plugin::circuit`].
+    pub fn annotated_circuit(
+        &self,
+        params: &str,
+    ) -> Result<Call<(Option<ir::Annotations>, ir::Circuit)>, Failure> {
+        self.check_length("parameters", params)?;
+        let proof_system = self.proof_system()?;
+        self.call_instance(
+            Inputs::None,
+            |functions, instance, store| {
+                let names = functions.annotate(store, params)?.ok();
+                let circuit = match proof_system.backend {
+                    ir::Backend::Midnight(_) => {
+                        encoded::circuit(encoded::call(instance, store, params)?)
+                    }
+                    _ => answer::circuit(functions.circuit(store, params)?, proof_system),
+                };
+                Ok((names, circuit))
+            },
+            |(names, circuit)| Ok((names.map(convert::annotations), circuit?)),
+        )
+    }
+
     /// The values for one input. Not checked: see
     /// [`aureole_ir::CheckedCircuit::check_witness`].
     ///
@@ -277,7 +306,8 @@ impl Plugin {
         let instantiation = started.elapsed();
         let outcome = outcome
             .and_then(|(functions, instance)| {
-                run(&functions, &instance, &mut store).map_err(|error| classify(&error, limits))
+                run(&functions, &instance, &mut store)
+                    .map_err(|error| classify(&error, &self.sandbox.current_limits()))
             })
             .and_then(convert);
         let duration = started.elapsed();

@@ -1,7 +1,7 @@
 //! The engine that plugins run in: its clock, its slots and its one import.
 
 use std::{
-    sync::{Arc, Condvar, Mutex, PoisonError, mpsc},
+    sync::{Arc, Condvar, Mutex, OnceLock, PoisonError, mpsc},
     thread,
     time::Duration,
 };
@@ -16,6 +16,7 @@ use crate::{
     cache::Trusted,
     engine,
     error::Error,
+    growth::Growth,
     limits::{EPOCH_TICK, Limits, MEMORY_RESERVATION},
     plugin::{Host, Level, Plugin, classify},
     text,
@@ -32,6 +33,7 @@ pub(crate) struct Inner {
     pub(crate) limits: Limits,
     linker: Linker<Host>,
     slots: Slots,
+    growth: OnceLock<Arc<Growth>>,
     /// Dropped with the sandbox, which ends the clock's thread.
     _clock: mpsc::Sender<()>,
 }
@@ -72,6 +74,7 @@ impl Sandbox {
                 limits,
                 linker,
                 slots,
+                growth: OnceLock::new(),
                 _clock: clock,
             }),
         })
@@ -93,6 +96,14 @@ impl Sandbox {
                 detail: shown(&error),
             })?;
         Plugin::load(Arc::clone(&self.inner), &pre)
+    }
+
+    /// Holds later calls to the time of `small`, and to results of its size or that of the plugin's memory. A plugin that
+    /// needs more memory than `small` has pauses until `wait` returns. From then on the sandbox's own limits hold.
+    /// A second use of this method has no effect.
+    pub fn begin_small(&self, small: Limits, wait: impl Fn() + Send + Sync + 'static) {
+        let growth = Growth::new(small, Box::new(wait), self.inner.engine.clone());
+        self.inner.growth.get_or_init(|| Arc::new(growth));
     }
 
     /// The limits it was made with.
@@ -200,12 +211,21 @@ impl Inner {
                 left => UpdateDeadline::Continue(ticks(left)),
             })
         });
+        if let Some(growth) = self.growth.get() {
+            growth.limit(&mut store, limits);
+        }
         Ok(store)
+    }
+
+    /// The limits that hold now: see [`Sandbox::begin_small`].
+    pub(crate) fn current_limits(&self) -> Limits {
+        let growth = self.growth.get();
+        growth.map_or_else(|| self.limits.clone(), |it| it.current(&self.limits))
     }
 }
 
 /// The processor time that this thread has used. A call makes its store and runs in one thread.
-fn processor_time() -> Duration {
+pub(crate) fn processor_time() -> Duration {
     let time = clock_gettime(ClockId::ThreadCPUTime);
     // It counts from zero up.
     time.try_into().unwrap_or_default()

@@ -3,6 +3,7 @@
 use std::ops::Deref;
 
 use aureole_ir::{Backend, CheckedCircuit, Limits, Phases};
+use aureole_prover::Checker;
 
 use crate::frame::Blobs;
 use crate::limits::TOGETHER_PROOF_BYTES_MAX;
@@ -17,6 +18,7 @@ pub(super) struct Loaded {
     pub(super) inputs: Option<u32>,
     /// See [`CircuitLimits::large_key_cells`](crate::CircuitLimits::large_key_cells).
     pub(super) is_large: bool,
+    pub(super) checker: Checker,
 }
 
 impl Loaded {

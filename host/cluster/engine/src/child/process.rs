@@ -5,6 +5,7 @@ use std::io::{self, BufReader, Read};
 use std::os::fd::OwnedFd;
 use std::process;
 use std::sync::mpsc::{self, Receiver, SyncSender, TrySendError};
+use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
 
@@ -25,9 +26,10 @@ const EXIT_PARENT_GONE: i32 = 0;
 const EXIT_PROTOCOL: i32 = 65;
 
 /// Requests from and replies to the parent.
+#[derive(Clone)]
 pub(super) struct Connection {
-    requests: Receiver<(Request, Blobs)>,
-    replies: File,
+    requests: Arc<Mutex<Receiver<(Request, Blobs)>>>,
+    replies: Arc<File>,
 }
 
 // === impl Connection ===
@@ -45,19 +47,19 @@ impl Connection {
             .spawn(move || read_requests(&sender))
             .map_err(|error| format!("the reader thread could not be started: {error}"))?;
         Ok(Self {
-            requests,
-            replies: File::from(pipe),
+            requests: Arc::new(Mutex::new(requests)),
+            replies: Arc::new(File::from(pipe)),
         })
     }
 
     /// Waits for the next request. The process exits when its standard input ends.
     pub(super) fn next(&mut self) -> Option<(Request, Blobs)> {
-        self.requests.recv().ok()
+        self.requests.lock().ok()?.recv().ok()
     }
 
     /// Waits for the next request, for a limited time.
     pub(super) fn next_within(&mut self, limit: Duration) -> Option<(Request, Blobs)> {
-        self.requests.recv_timeout(limit).ok()
+        self.requests.lock().ok()?.recv_timeout(limit).ok()
     }
 
     /// Sends a reply.

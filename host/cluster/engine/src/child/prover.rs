@@ -13,8 +13,8 @@ use std::time::{Duration, Instant};
 
 use aureole_ir::{Annotations, CheckedCircuit, Circuit, FieldElement, Phases, Witness};
 use aureole_prover::{
-    Backend, Backends, CircuitReport, Cost, JobWitness, KeyDigest, Proof, ProofJob, StoredKey,
-    check, check_drawn, circuit_limits, explain, key_cells,
+    Backend, Backends, Checker, CircuitReport, Cost, JobWitness, KeyDigest, Proof, ProofJob,
+    StoredKey, check, circuit_limits, explain, key_cells,
 };
 use aureole_store::Digest;
 use rayon::{ThreadPool, ThreadPoolBuilder};
@@ -138,7 +138,7 @@ impl Prover {
                 self.check_memory(&circuit, proving)?;
                 self.require_key(&circuit)?;
                 forget_peak();
-                let reply = self.prepare(&circuit, proving, export && circuit.is_large);
+                let reply = self.prepare(&circuit, proving, export);
                 self.tell_usage(parent);
                 reply
             }
@@ -161,10 +161,10 @@ impl Prover {
             }
             Request::Check { circuit, ref lent } => {
                 let circuit = self.circuit(circuit)?;
-                let witness = receive(&circuit, lent.as_ref(), blobs)?;
-                let backend = self.backend(&circuit)?;
-                let decided = backend.decide(&circuit, &witness.public_inputs);
+                let witness = receive(lent.as_ref(), blobs)?;
+                let public_inputs = witness.public_inputs.clone();
                 let checked = judge(&circuit, witness, parent, check)?;
+                let decided = self.backend(&circuit)?.decide(&circuit, &public_inputs);
                 decided.map_err(|error| refusal(&error, During::Proof))?;
                 Ok(checked)
             }
@@ -178,7 +178,7 @@ impl Prover {
                 let annotations = blobs.next().unwrap_or_default();
                 let annotations =
                     Annotations::decode(&annotations).map_err(|error| malformed(&error))?;
-                let witness = receive(&circuit, lent.as_ref(), blobs.collect())?;
+                let witness = receive(lent.as_ref(), blobs.collect())?;
                 judge(&circuit, witness, parent, |circuit, witness| {
                     explain(circuit, &annotations, witness, values)
                 })
@@ -244,11 +244,13 @@ impl Prover {
         backend.map_err(|error| refusal(&error, During::Keygen))
     }
 
-    /// What the circuit's proof system predicts for it.
+    /// What the circuit's proof system predicts for it, with the tables of its check.
     fn cost(&self, circuit: &Loaded) -> Result<Cost, Reply> {
-        Ok(self
+        let mut cost = self
             .backend(circuit)?
-            .cost(circuit.shape(), circuit.witnesses()))
+            .cost(circuit.shape(), circuit.witnesses());
+        cost.memory.key_bytes += Checker::bytes_max(circuit.shape());
+        Ok(cost)
     }
 
     /// Decodes and checks a circuit, and keeps it.
@@ -262,13 +264,17 @@ impl Prover {
         let circuit = circuit
             .check(&limits)
             .map_err(|refusal| Reply::Refused(clean_problem(refusal.code, &refusal)))?;
-        let digest = Digest::of(bytes);
+        let digest = match inputs {
+            None => Digest::from_bytes(circuit.digest().0),
+            Some(_) => Digest::of(bytes),
+        };
         if *digest.as_bytes() != key.0 {
             return Err(Reply::Failed {
                 detail: format!("the circuit's bytes have digest {digest}"),
             });
         }
         let circuit = Loaded {
+            checker: Checker::new(&circuit),
             is_large: key_cells(circuit.shape()) >= self.settings.limits.large_key_cells,
             circuit,
             key,
@@ -277,8 +283,8 @@ impl Prover {
         circuit.check_inputs(&limits)?;
 
         let circuit = Arc::new(circuit);
-        let kept = Arc::clone(&circuit);
-        self.circuits.put(key, kept, bytes.len() as u64);
+        let bytes = bytes.len() as u64 + Checker::bytes_max(circuit.shape());
+        self.circuits.put(key, Arc::clone(&circuit), bytes);
         Ok(circuit)
     }
 
@@ -343,30 +349,21 @@ impl Prover {
         let start = Instant::now();
         let was_warm = self.backends.warm().contains(&circuit.digest());
         let backend = self.backend(circuit)?;
-        // First, so that its peak of memory is over before the proving key is made.
-        let exported = match export {
-            true => backend.export_key(circuit).map_err(refused)?,
-            false => None,
-        };
+        let (exported, lints) = rayon::join(
+            || (export && circuit.is_large).then(|| backend.confirmed_key(circuit)),
+            || export.then(|| CircuitReport::lints_of(circuit)),
+        );
+        let exported = exported.transpose().map_err(refused)?.flatten();
         let facts = match proving {
             true => self.backends.keygen(circuit),
             false => backend.verifying_key(circuit),
         };
         let facts = facts.map_err(refused)?;
-        if let Some(stock) = exported
-            .as_ref()
-            .filter(|key| key.digest != facts.key_digest)
-        {
-            let detail = format!(
-                "stock halo2 made key {}, the prover {}",
-                stock.digest, facts.key_digest
-            );
-            return Err(Reply::Failed { detail });
-        }
         let cost = self.cost(circuit)?;
         let proof_bytes = facts.proof_bytes_of(circuit.witnesses());
         circuit.check_length(proof_bytes)?;
-        let mut report = CircuitReport::new(circuit, &facts, cost.memory);
+        let mut report = CircuitReport::without_lints(circuit, &facts, cost.memory);
+        report.lints = lints.unwrap_or_default();
         (report.circuit_digest, report.proof_bytes) = (hex::encode(circuit.key.0), proof_bytes);
         if proving {
             let others_max = self
@@ -419,7 +416,8 @@ impl Prover {
         } else {
             let start = Instant::now();
             for witness in &*witnesses {
-                check(circuit, witness).map_err(unsatisfied_reply)?;
+                let checked = circuit.checker.check(circuit, witness, None);
+                checked.map_err(unsatisfied_reply)?;
             }
             let checked = start.elapsed();
             parent.notify(&Reply::Stage(Stage::Prove));
@@ -449,21 +447,23 @@ impl Prover {
     /// there. Returns the time for the second phase and the check as well.
     fn prove_in_phases(
         &self,
-        circuit: &CheckedCircuit,
+        circuit: &Loaded,
         first: &Witness<Received>,
         stock: bool,
         parent: &mut Connection,
     ) -> Result<(Proof, Duration), Reply> {
-        let mut checked = Ok(Duration::ZERO);
+        let (checker, mut checked) = (&circuit.checker, Ok(Duration::ZERO));
         let second = |drawn: &[FieldElement]| {
             let start = Instant::now();
             let mut whole = None;
             let judged = if circuit.circuit().phases().has_second() {
                 both_phases(circuit, first, drawn, parent).and_then(|joined| {
-                    check_drawn(circuit, whole.insert(joined), drawn).map_err(unsatisfied_reply)
+                    let checked = checker.check(circuit, whole.insert(joined), Some(drawn));
+                    checked.map_err(unsatisfied_reply)
                 })
             } else {
-                check_drawn(circuit, first, drawn).map_err(unsatisfied_reply)
+                let checked = checker.check(circuit, first, Some(drawn));
+                checked.map_err(unsatisfied_reply)
             };
             checked = judged.map(|()| start.elapsed());
             if checked.is_err() {

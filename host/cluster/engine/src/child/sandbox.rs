@@ -64,6 +64,15 @@ impl Plugins {
         })
     }
 
+    /// Has a plugin that outgrows these limits wait until the parent lets it go on.
+    pub(super) fn begin_small(&self, small: Limits, parent: Connection) {
+        self.sandbox.begin_small(small, move || {
+            let mut parent = parent.clone();
+            parent.notify(&Reply::NeedMemory);
+            parent.next();
+        });
+    }
+
     fn plugin(&mut self, component: Key) -> Result<Plugin, Reply> {
         if let Some(loaded) = self.loaded.get(component) {
             return Ok(loaded.plugin.clone());
@@ -121,6 +130,19 @@ impl Plugins {
                     .map_err(|e| failure(&e))?;
                 super::ceremony::put(&mut call.value, named).map_err(Reply::Refused)?;
                 Ok(made(&call, call.value.encode(), Privacy::Public))
+            }
+            Request::CircuitAgain { component } => {
+                let [params] = take(blobs)?;
+                let call = self
+                    .plugin(*component)?
+                    .annotated_circuit(text(&params, "params")?);
+                let call = call.map_err(|e| failure(&e))?;
+                let (names, mut circuit) = call.value;
+                super::ceremony::put(&mut circuit, named).map_err(Reply::Refused)?;
+                let regions = serde_json::to_vec(&names.as_ref().map(largest)).unwrap_or_default();
+                // The first run has shown the log.
+                let (log, micros) = (Vec::new(), micros(call.duration));
+                Ok((Reply::Made { log, micros }, vec![regions, circuit.encode()]))
             }
             Request::Annotate { component } => {
                 let [params] = take(blobs)?;

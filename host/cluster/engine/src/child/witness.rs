@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use aureole_ir::{CheckedCircuit, FieldElement, Witness};
-use aureole_prover::Unsatisfied;
+use aureole_prover::{Fault, Unsatisfied};
 
 use super::loaded::Loaded;
 use super::process::{Connection, wipe, wipe_witness};
@@ -13,13 +13,8 @@ use crate::lent::{Loan, Received};
 use crate::message::{Reply, Request};
 use crate::problem::clean_problem;
 
-/// Decodes a witness from the request or from shared memory, and checks that it fits the circuit.
-/// Copies of its bytes are wiped.
-pub(super) fn receive(
-    circuit: &CheckedCircuit,
-    lent: Option<&Loan>,
-    blobs: Blobs,
-) -> Result<Witness<Received>, Reply> {
+/// Decodes a witness from the request or from shared memory, and wipes copies of its bytes. Its shape is not checked.
+pub(super) fn receive(lent: Option<&Loan>, blobs: Blobs) -> Result<Witness<Received>, Reply> {
     let decoded = match lent {
         Some(loan) => {
             let (values, around) = loan.read().map_err(|error| Reply::Failed {
@@ -37,14 +32,9 @@ pub(super) fn receive(
             decoded.map(|witness| witness.map_values(Received::from))
         }
     };
-    let mut witness = decoded.map_err(|error| Reply::Failed {
+    decoded.map_err(|error| Reply::Failed {
         detail: format!("the witness's bytes are malformed: {error}"),
-    })?;
-    if let Err(refusal) = circuit.check_witness(&witness) {
-        wipe_witness(&mut witness);
-        return Err(Reply::Refused(clean_problem(refusal.code, &refusal)));
-    }
-    Ok(witness)
+    })
 }
 
 /// Receives the witnesses of one proof: each from its loan, or else from the next blob.
@@ -57,7 +47,7 @@ pub(super) fn receive_all(
     let mut witnesses = Vec::new();
     let received = lent.iter().try_for_each(|loan| {
         let own = blobs.by_ref().take(usize::from(loan.is_none())).collect();
-        witnesses.push(receive(circuit, loan.as_ref(), own)?);
+        witnesses.push(receive(loan.as_ref(), own)?);
         Ok(())
     });
     wipe(blobs.collect());
@@ -90,7 +80,7 @@ pub(super) fn both_phases(
             return Err(Reply::Failed { detail });
         }
     };
-    let mut second = receive(circuit, None, blobs)?;
+    let mut second = receive(None, blobs)?;
     let joined = circuit.join_phases(first, &second);
     wipe_witness(&mut second);
     joined.map_err(|refusal| Reply::Refused(clean_problem(refusal.code, &refusal)))
@@ -119,5 +109,9 @@ pub(super) fn judge(
 }
 
 pub(super) fn unsatisfied_reply(unsatisfied: Unsatisfied) -> Reply {
-    Reply::Unsatisfied(Box::new(unsatisfied))
+    match unsatisfied.failures.first().map(|failure| &failure.fault) {
+        // The plugin is to blame, not the input.
+        Some(Fault::Malformed { code, detail }) => Reply::Refused(clean_problem(code, detail)),
+        _ => Reply::Unsatisfied(Box::new(unsatisfied)),
+    }
 }

@@ -1,39 +1,45 @@
 //! Records a new circuit, and decides from its estimate whether this attempt may make its keys.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use aureole_api::codes::circuit::COST;
 use aureole_api::internal::v1::Allowance;
 use aureole_store::Digest;
+use bytes::Bytes;
 
 use super::Context;
 use super::running::AttemptKey;
 use crate::Error;
 use crate::Problem;
 use crate::Size;
-use crate::Timed;
 use crate::limits::RECORDING_KEPT;
 use crate::together;
+use crate::{SecondRun, Timed};
 
 /// The last recording whose attempt had too little memory set aside. Its task usually returns to this worker.
 #[derive(Clone, Debug, Default)]
 pub(super) struct KeptRecording(Arc<Mutex<Option<Recording>>>);
 
+/// A circuit after the first of its two runs.
 #[derive(Debug)]
-struct Recording {
+pub(super) struct Recording {
     attempt: AttemptKey,
-    circuit: Timed<Vec<u8>>,
-    size: Size,
+    pub(super) circuit: Bytes,
+    pub(super) digest: Digest,
+    pub(super) took: Duration,
+    pub(super) size: Size,
+    pub(super) second: SecondRun,
 }
 
-/// Returns the bytes and the estimate of the circuit for `params`, which may have the marker of several inputs.
+/// Records the circuit for `params`, which may have the marker of several inputs.
 pub(super) async fn record(
     context: &Context,
     key: &AttemptKey,
     component: &Digest,
     params: &[u8],
     allowance: Option<Allowance>,
-) -> Result<(Timed<Vec<u8>>, Size), Error> {
+) -> Result<Recording, Error> {
     let reserved = allowance.map_or(u64::MAX, |it| it.reserved_bytes);
     let allowed = allowance.and_then(|it| it.tenant_bytes).unwrap_or(u64::MAX);
     let (inputs, params) = together::split(params);
@@ -42,15 +48,32 @@ pub(super) async fn record(
         .recording
         .lock()
         .take_if(|kept| kept.attempt.task == key.task);
-    let (mut circuit, size) = match kept {
-        Some(kept) => (kept.circuit, kept.size),
+    let recording = match kept {
+        Some(kept) => Recording {
+            attempt: *key,
+            ..kept
+        },
         None => {
-            let Timed { value, took } = sandboxes.circuit(component, params).await?;
-            let value = together::mark(inputs, value);
-            let size = context.provers.load(&value).await?.size().await?;
-            (Timed { value, took }, size)
+            let (Timed { value, took }, second) = sandboxes.record(component, params).await?;
+            let circuit = Bytes::from(together::mark(inputs, value));
+            let digest = Digest::of(&circuit);
+            let size = context
+                .provers
+                .load(&digest, &circuit)
+                .await?
+                .size()
+                .await?;
+            Recording {
+                attempt: *key,
+                circuit,
+                digest,
+                took,
+                size,
+                second,
+            }
         }
     };
+    let size = recording.size;
     let needed = size.preparing_bytes;
     let need = format!(
         "parameters, keys and a proof of this circuit would need about {needed} bytes of memory"
@@ -77,23 +100,11 @@ pub(super) async fn record(
         let there = context.config.memory_bytes;
         let detail = format!("{need}, this worker has {there} and had set aside {reserved}");
         if needed <= there {
-            context.recording.keep(Recording {
-                attempt: *key,
-                circuit,
-                size,
-            });
+            context.recording.keep(recording);
         }
         return Err(Error::TooSmall { detail, needed });
     }
-    // A large circuit takes up to minutes to record, and a sandbox has no clock or randomness that could change it.
-    if !size.is_large {
-        let first = Timed {
-            value: together::split(&circuit.value).1.to_vec(),
-            took: circuit.took,
-        };
-        circuit.took = sandboxes.confirmed(first, component, params).await?.took;
-    }
-    Ok((circuit, size))
+    Ok(recording)
 }
 
 // === impl KeptRecording ===

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use tokio::time::{Instant, sleep_until};
 use tracing::{Instrument as _, Span};
 
+use super::admission::Recording;
 use super::join::BACKENDS;
 use super::offer::{Offer, is_missing};
 use super::report::Done;
@@ -21,7 +22,7 @@ use crate::limits::{PARAMS_BYTES_MAX, REPORT_TIMEOUT, SEALED_BYTES_MAX};
 use crate::spans;
 use crate::together::{self, BadInput};
 use crate::{Pipeline, ProvedInput};
-use crate::{Prepared, Size, Stage};
+use crate::{Prepared, Stage};
 
 type Timings = Vec<(Stage, Duration)>;
 
@@ -85,14 +86,14 @@ async fn inspect(
     if let Some(params) = &description.default_params {
         let params = to_json(params)?;
         let circuit = admission::record(context, key, &component, &params, work.allowance);
-        let (circuit, size) = circuit.instrument(inspecting).await?;
-        patience = size.patience();
-        inspect_time += circuit.took;
+        let recording = circuit.instrument(inspecting).await?;
+        patience = recording.size.patience();
+        inspect_time += recording.took;
         context.reporter.stage(key, Stage::Keygen);
         offer
-            .fetch_for(&context.provers, &params, &circuit.value)
+            .fetch_for(&context.provers, &params, &recording.circuit)
             .await;
-        let making = make_keys(context, &component, &params, circuit.value, size, threads);
+        let making = make_keys(context, recording, threads, None);
         let making = making.instrument(spans::stage(&attempt, Stage::Keygen));
         match making.await.map_err(|error| offer.blame(error)) {
             // The plugin still serves smaller circuits and other ceremonies. The first attempt fails, because
@@ -135,38 +136,44 @@ async fn prepare(
     let attempt = Span::current();
     let circuit = admission::record(context, key, &component, &params, work.allowance);
     let circuit = circuit.instrument(spans::stage(&attempt, Stage::Inspect));
-    let (circuit, size) = circuit.await?;
+    let recording = circuit.await?;
+    let (size, took) = (recording.size, recording.took);
     context.reporter.stage(key, Stage::Keygen);
     let params = together::split(&params).1;
     offer
-        .fetch_for(&context.provers, params, &circuit.value)
+        .fetch_for(&context.provers, params, &recording.circuit)
         .await;
-    let making = make_keys(context, &component, params, circuit.value, size, threads);
+    // A small circuit's key is confirmed too soon for an offer to gain anything.
+    let offering = (size.is_large || size.patience() > 1).then_some(key);
+    let making = make_keys(context, recording, threads, offering);
     let making = making.instrument(spans::stage(&attempt, Stage::Keygen));
     let (prepared, keygen, peak_bytes) = making.await?;
     Ok(Done {
         result: complete_request::Result::CircuitPrepared(prepared),
-        timings: vec![(Stage::Inspect, circuit.took), (Stage::Keygen, keygen)],
+        timings: vec![(Stage::Inspect, took), (Stage::Keygen, keygen)],
         peak_bytes,
         patience: size.patience(),
         threads,
     })
 }
 
-/// Checks a circuit and makes its keys; keeps its bytes and its report in the depot. Returns the time
-/// and the memory that the keys took as well.
+/// Makes a circuit's keys, and keeps its bytes and its report in the depot. Returns the time and the memory that the
+/// keys took as well. The attempt in `offering` lets proofs begin as soon as it has the keys.
 async fn make_keys(
     context: &Context,
-    component: &Digest,
-    params: &[u8],
-    circuit: Vec<u8>,
-    size: Size,
+    recording: Recording,
     threads: u32,
+    offering: Option<&AttemptKey>,
 ) -> Result<(v1::CircuitPrepared, Duration, u64), Error> {
-    // Another process names the regions while the keys are made.
-    let (prepared, regions) = tokio::join!(
-        context.provers.prepare_with(&circuit, threads),
-        regions(context, component, params, size)
+    let Recording {
+        circuit,
+        digest,
+        second,
+        ..
+    } = recording;
+    let (prepared, stored) = tokio::join!(
+        context.provers.prepare_with(&digest, &circuit, threads),
+        keep(context, circuit.clone())
     );
     let Prepared {
         key_digest,
@@ -179,47 +186,33 @@ async fn make_keys(
         work,
         ..
     } = prepared?;
-    let mut report = serde_json::json!(report);
-    if let Some(report) = report.as_object_mut() {
-        report.insert("regions".to_owned(), regions);
-        if let (Some(inputs), _) = together::split(&circuit) {
-            report.insert("inputs".to_owned(), inputs.into());
-        }
-    }
-    let (circuit, report) = tokio::try_join!(
-        keep(context, circuit.into()),
-        keep(context, to_json(&report)?.into())
-    )?;
     let key = hex::decode(&key_digest).map_err(|_| Error::Lease {
         detail: format!("the key digest is malformed: {key_digest}"),
     })?;
-    let prepared = v1::CircuitPrepared {
-        circuit: circuit.as_bytes().to_vec(),
+    let mut prepared = v1::CircuitPrepared {
+        circuit: stored?.as_bytes().to_vec(),
         key,
-        report: report.as_bytes().to_vec(),
+        report: vec![0; 32],
         k,
         proof_bytes,
         memory_bytes,
         work,
     };
-    Ok((prepared, Duration::from_micros(keygen_micros), peak_bytes))
-}
-
-/// The circuit's regions by name. A plugin that does not name them can still prove.
-async fn regions(
-    context: &Context,
-    component: &Digest,
-    params: &[u8],
-    size: Size,
-) -> serde_json::Value {
-    let sandboxes = context.sandboxes.for_cells(size.advice_cells);
-    match sandboxes.regions(component, params).await {
-        Ok(named) => serde_json::from_slice(&named.value).unwrap_or_default(),
-        Err(error) => {
-            tracing::debug!(%component, %error, "could not get the names of a circuit's regions");
-            serde_json::Value::Null
+    if let Some(attempt) = offering {
+        context.reporter.offer_key(attempt, &prepared).await;
+    }
+    let (inputs, single) = together::split(&circuit);
+    let regions = second.confirm(single).await?;
+    let mut report = serde_json::json!(report);
+    if let Some(report) = report.as_object_mut() {
+        report.insert("regions".to_owned(), regions);
+        if let Some(inputs) = inputs {
+            report.insert("inputs".to_owned(), inputs.into());
         }
     }
+    let report = keep(context, to_json(&report)?.into()).await?;
+    prepared.report = report.as_bytes().to_vec();
+    Ok((prepared, Duration::from_micros(keygen_micros), peak_bytes))
 }
 
 /// Computes the witness from the input, and proves it.

@@ -97,13 +97,34 @@ impl Reporter {
         });
     }
 
-    fn send_stage(&self, key: &AttemptKey, stage: Stage) {
-        let request = v1::ProgressRequest {
+    /// Tells the leader that proofs may begin with a preparation's keys, and leaves the attempt's slot to them.
+    /// If the call fails, they begin after the preparation.
+    pub(super) async fn offer_key(&self, key: &AttemptKey, prepared: &v1::CircuitPrepared) {
+        let leader = self.route.leader();
+        let Some(mut client) = leader.and_then(|it| self.caller.client(&it.address).ok()) else {
+            return;
+        };
+        self.running.free_slot(key);
+        let mut request = Request::new(self.progress(key, Stage::Keygen));
+        prepared.offer_with(&mut request);
+        if !matches!(
+            timeout(CALL_TIMEOUT, client.progress(request)).await,
+            Ok(Ok(_))
+        ) {
+            tracing::debug!(task = %key.task, "could not offer a key");
+        }
+    }
+
+    fn progress(&self, key: &AttemptKey, stage: Stage) -> v1::ProgressRequest {
+        v1::ProgressRequest {
             worker_id: self.worker_id.clone(),
             attempt: Some(key.to_proto()),
             stage: stage_to_proto(stage).into(),
-        };
-        if self.stages.try_send(request).is_err() {
+        }
+    }
+
+    fn send_stage(&self, key: &AttemptKey, stage: Stage) {
+        if self.stages.try_send(self.progress(key, stage)).is_err() {
             tracing::debug!(task = %key.task, stage = stage.name(), "could not report a stage");
         }
     }

@@ -122,6 +122,13 @@ impl Running {
         }
     }
 
+    /// Frees an attempt's slot. It still reports its stage.
+    pub(super) fn free_slot(&self, key: &AttemptKey) {
+        if let Some(entry) = self.lock().attempts.get_mut(key) {
+            entry.works = false;
+        }
+    }
+
     /// Ends all attempts from outside.
     pub(super) fn end_all(&self, ended: Ended) {
         for entry in self.lock().attempts.values_mut() {
@@ -156,7 +163,7 @@ impl Running {
     /// Visits the stage of each working attempt. No attempt reaches its next stage meanwhile.
     pub(super) fn each_stage(&self, visit: impl Fn(&AttemptKey, Stage)) {
         for (key, entry) in &self.lock().attempts {
-            if let Some(stage) = entry.stage.filter(|_| entry.works) {
+            if let Some(stage) = entry.stage {
                 visit(key, stage);
             }
         }
@@ -185,7 +192,7 @@ impl fmt::Debug for Running {
 
 impl Entry {
     fn end(&mut self, ended: Ended) {
-        self.works = false;
+        (self.works, self.stage) = (false, None);
         self.end.send_replace(Some(ended));
     }
 }
@@ -201,7 +208,7 @@ impl Guard {
     /// which can arrive before its reply to the report.
     pub(super) fn end_work(&self) {
         if let Some(entry) = self.running.lock().attempts.get_mut(&self.key) {
-            entry.works = false;
+            (entry.works, entry.stage) = (false, None);
         }
     }
 

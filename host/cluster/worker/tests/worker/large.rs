@@ -9,7 +9,7 @@ use aureole_prover::Verdict;
 use aureole_store::{Digest, Secret};
 use aureole_worker::{Proved, Provers, ProversConfig, Sandboxes, Setup};
 
-use crate::fixture::{Fixture, component_with};
+use crate::fixture::{Fixture, component_with, upload};
 
 /// New processes, for which every circuit is large.
 fn provers(fixture: &Fixture, change: impl FnOnce(&mut ProversConfig)) -> Provers {
@@ -125,7 +125,11 @@ async fn a_verifier_reads_a_stored_key_and_refuses_one_that_was_changed() {
         let fixture = Fixture::new("stored-key");
         let bytes = for_ethereum(compress_selectors).encode();
         let prover = provers(&fixture, |_| {});
-        let report = prover.prepare_with(&bytes, 0).await.unwrap().report;
+        let report = prover
+            .prepare_with(&Digest::of(&bytes), &bytes, 0)
+            .await
+            .unwrap()
+            .report;
         let circuit = fixture.depot.put(bytes).await.unwrap();
         let Proved {
             mut public_inputs,
@@ -170,6 +174,70 @@ async fn a_verifier_reads_a_stored_key_and_refuses_one_that_was_changed() {
     }
 }
 
+#[cfg(feature = "evm")]
+#[tokio::test]
+async fn stock_halo2_confirms_the_key_that_it_would_make_and_none_with_a_wrong_commitment() {
+    let fixture = Fixture::new("wrong-key");
+    let circuit = for_ethereum(true)
+        .check(&aureole_ir::Limits::default())
+        .unwrap();
+    let bytes = circuit.circuit().encode();
+    let digest = fixture.depot.put(bytes.clone()).await.unwrap();
+    let prepare = async || {
+        provers(&fixture, |_| {})
+            .prepare_with(&digest, &bytes, 0)
+            .await
+    };
+    let ours = prepare().await.unwrap().report.verifying_key.unwrap();
+    let stock = provers(&fixture, |_| {})
+        .key_for_file(&digest)
+        .await
+        .unwrap()
+        .unwrap();
+    assert_eq!(ours, hex::encode(&stock));
+
+    // The file begins with two lists of points, for the fixed columns and the permutation's, and ends with a checksum.
+    let whole = fs::read(&key_files(&fixture)[0]).unwrap();
+    let (fixed, permuted) = (4, 8 + 32 * usize::from(whole[0]));
+    let files = aureole_prover::KeyFiles {
+        dir: fixture.path().join("keys"),
+        bytes_max: 1 << 20,
+        cells_min: 0,
+    };
+    for moves in [
+        &[(fixed, permuted)][..],
+        &[(permuted, fixed)],
+        &[(fixed, permuted), (permuted, fixed)],
+    ] {
+        let mut forged = whole[..whole.len() - 32].to_vec();
+        for (from, to) in moves {
+            forged[*to..][..64].copy_from_slice(&whole[*from..][..64]);
+        }
+        files
+            .of(&circuit, &stock[..32])
+            .write(0, |to| to.write_all(&forged));
+        let error = prepare().await.unwrap_err().to_string();
+        assert!(error.contains("differs from that of stock"), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn the_witnesses_of_a_large_circuit_share_one_process() {
+    let fixture = Fixture::new("large-process");
+    let (sandboxes, component) = (fixture.sandboxes(), upload(&fixture.depot).await);
+    let processes = async || {
+        let input = Secret::new(b"0".to_vec());
+        sandboxes
+            .for_cells(1 << 20)
+            .witness(&component, b"{}", &input)
+            .await
+            .unwrap();
+        fixture.children("sandbox")
+    };
+    let first = processes().await;
+    assert_eq!((first.len(), processes().await), (1, first));
+}
+
 #[tokio::test]
 async fn a_plugin_gets_the_memory_that_its_circuit_explains_and_its_worker_has() {
     let fixture = Fixture::new("large-sandbox");
@@ -203,4 +271,45 @@ async fn a_plugin_gets_the_memory_that_its_circuit_explains_and_its_worker_has()
     }
     let error = small.circuit(&component, b"{}").await.unwrap_err();
     assert_eq!(error.needed_memory(), Some(12 << 20), "{error}");
+}
+
+#[cfg(feature = "evm")]
+#[test]
+fn a_checker_keeps_only_tables_that_depend_on_neither_the_witness_nor_a_challenge() {
+    use aureole_ir::{Expression, FieldElement, Limits};
+    use aureole_prover::{Checker, check_drawn};
+
+    // The factor `a` is looked up among 0 to 3, in the column of `b` (node 2), or in a challenge (node 11).
+    for table in [None, Some(2), Some(11)] {
+        let mut circuit = for_ethereum(false);
+        if let Backend::Halo2Kzg { phases, .. } = &mut circuit.backend {
+            *phases = Phases::new(&[], &[0]).unwrap();
+        }
+        let system = &mut circuit.constraint_system;
+        if let Some(node) = table {
+            if node == 11 {
+                system.expressions.extend([
+                    Expression::Constant(Phases::placeholder(0)),
+                    Expression::Product(8, 10),
+                ]);
+            }
+            system.lookups[0].table.clear();
+            system.lookups[0].computed_table = vec![node];
+        }
+        let circuit = circuit.check(&Limits::default()).unwrap();
+        let (checker, mut passed) = (Checker::new(&circuit), 0);
+        for [a, b] in [[2, 2], [3, 3], [2, 3], [9, 1]] {
+            let number = |value| FieldElement::from_limbs([value, 0, 0, 0]);
+            let witness = aureole_ir::Witness {
+                advice_rows: vec![1; 3],
+                advice_values: [a, b, a * b].map(|it| number(it).0).concat(),
+                denominators: Vec::new(),
+                public_inputs: number(a * b).0.to_vec(),
+            };
+            let kept = checker.check(&circuit, &witness, Some(&[number(b)]));
+            assert_eq!(kept, check_drawn(&circuit, &witness, &[number(b)]));
+            passed += u32::from(kept.is_ok());
+        }
+        assert_eq!(passed, if table.is_some() { 2 } else { 3 });
+    }
 }

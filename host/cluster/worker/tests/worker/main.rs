@@ -20,5 +20,6 @@ mod outage;
 mod plugins;
 mod proofs;
 mod prove_loop;
+mod recordings;
 mod scene;
 mod verifiers;

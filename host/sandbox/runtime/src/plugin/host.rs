@@ -1,9 +1,12 @@
 //! The host state of a call: its limits and its log.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 use wasmtime::ResourceLimiter;
 
 use super::{bindings::Level, classify::LimitHit, prefault::Prefault};
+use crate::growth::Growth;
 use crate::limits::{Limits, TEXT_BYTES};
 
 /// A store's data.
@@ -15,6 +18,7 @@ pub(crate) struct Host {
 /// Grants memory and tables up to the limits. Beyond them the call ends: an allocator that is
 /// told "no" only traps in its own way, and the tenant would learn nothing.
 pub(crate) struct Limiter {
+    pub(crate) growth: Option<Arc<Growth>>,
     memory_limit: u64,
     table_limit: u64,
     /// Most bytes any memory had.
@@ -72,6 +76,7 @@ impl Host {
     pub(crate) fn new(limits: &Limits) -> Self {
         Self {
             limiter: Limiter {
+                growth: None,
                 memory_limit: limits.memory_bytes,
                 table_limit: limits.table_elements.into(),
                 memory_bytes: 0,
@@ -101,6 +106,9 @@ impl ResourceLimiter for Limiter {
         let asked = u64::try_from(desired).unwrap_or(u64::MAX);
         if asked > self.memory_limit {
             return Err(LimitHit::Memory { asked }.into());
+        }
+        if let Some(growth) = &self.growth {
+            growth.admit(asked);
         }
         self.memory_bytes = self.memory_bytes.max(asked);
         self.prefault.grows(current..desired);
