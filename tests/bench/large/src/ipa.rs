@@ -5,12 +5,8 @@ use std::{fs::File, io::BufReader, slice};
 use anyhow::Context as _;
 use getrandom::{SysRng, rand_core::UnwrapErr};
 use halo2_proofs::{
-    circuit::Layouter,
-    pasta::{EqAffine, Fp},
-    plonk::{
-        Circuit, ConstraintSystem, Error, SingleVerifier, create_proof, keygen_pk, keygen_vk,
-        verify_proof,
-    },
+    pasta::EqAffine,
+    plonk::{Circuit as _, SingleVerifier, create_proof, keygen_pk, keygen_vk, verify_proof},
     poly::commitment::Params,
     transcript::{Blake2bRead, Blake2bWrite, Challenge255},
 };
@@ -19,7 +15,7 @@ use serde_json::json;
 
 use crate::{
     Measured, Run, SECRET,
-    meter::{self, Figures, Timed, timed},
+    meter::{self, Figures, timed},
     node::Node,
 };
 
@@ -49,7 +45,7 @@ pub fn cubes(run: &Run) -> anyhow::Result<Measured> {
     let mut stock = None;
     if !run.verify_only {
         let (key, proving_key) = timed(|| keygen_pk(&params, key, &circuit.without_witnesses()));
-        let (key, circuit) = (key?, Timed::new(circuit));
+        let key = key?;
         let mut transcript = Blake2bWrite::<_, _, Challenge255<_>>::init(Vec::new());
         let (proved, proving) = timed(|| {
             create_proof(
@@ -65,7 +61,6 @@ pub fn cubes(run: &Run) -> anyhow::Result<Measured> {
         stock = Some(Figures {
             keys: verifying_key + proving_key,
             proof: building + proving,
-            witness: building + circuit.seconds.get(),
             memory: meter::peak(),
         });
     }
@@ -74,21 +69,4 @@ pub fn cubes(run: &Run) -> anyhow::Result<Measured> {
         node,
         stock,
     })
-}
-
-impl<C: Circuit<Fp>> Circuit<Fp> for Timed<C> {
-    type Config = C::Config;
-    type FloorPlanner = C::FloorPlanner;
-
-    fn without_witnesses(&self) -> Self {
-        Self::new(self.circuit.without_witnesses())
-    }
-
-    fn configure(meta: &mut ConstraintSystem<Fp>) -> C::Config {
-        C::configure(meta)
-    }
-
-    fn synthesize(&self, config: C::Config, layouter: impl Layouter<Fp>) -> Result<(), Error> {
-        self.time(|circuit| circuit.synthesize(config, layouter))
-    }
 }

@@ -7,12 +7,8 @@ use halo2_base::{
     gates::circuit::{BaseCircuitParams, builder::BaseCircuitBuilder},
     halo2_proofs::{
         SerdeFormat::RawBytes,
-        circuit::Layouter,
         halo2curves::bn256::{Bn256, Fr, G1Affine},
-        plonk::{
-            Circuit, ConstraintSystem, Error, VerifyingKey, create_proof, keygen_pk2, keygen_vk,
-            verify_proof,
-        },
+        plonk::{Circuit as _, VerifyingKey, create_proof, keygen_pk2, keygen_vk, verify_proof},
         poly::kzg::{
             commitment::KZGCommitmentScheme,
             multiopen::{ProverSHPLONK, VerifierSHPLONK},
@@ -30,7 +26,7 @@ use snark_verifier_sdk::{CircuitExt as _, halo2::gen_snark_shplonk};
 
 use crate::{
     Measured, Run, SECRET,
-    meter::{self, Figures, Timed, timed},
+    meter::{self, Figures, timed},
     node::Node,
     setup,
 };
@@ -41,15 +37,16 @@ type Transcript<S> = EvmTranscript<G1Affine, NativeLoader, S, Vec<u8>>;
 
 /// What stock halo2-axiom makes of a circuit, without any code of ours.
 #[derive(Serialize, Deserialize)]
-struct Stock {
+pub struct Stock {
     columns: BaseCircuitParams,
     verifying_key: Vec<u8>,
     instance: Vec<Fr>,
-    figures: Option<Figures>,
+    pub figures: Option<Figures>,
 }
 
-pub fn base(run: &Run, work: Work) -> anyhow::Result<Measured> {
-    let (stock, params) = run.stock(|| {
+/// Also returns the parameters with the pinned break points.
+pub fn stock_of(run: &Run, work: Work) -> anyhow::Result<(Stock, large_base::Params)> {
+    run.stock("stock", || {
         let mut params = large_base::Params {
             work,
             k: run.k,
@@ -64,7 +61,11 @@ pub fn base(run: &Run, work: Work) -> anyhow::Result<Measured> {
             },
         )?;
         Ok((stock, params))
-    })?;
+    })
+}
+
+pub fn base(run: &Run, work: Work) -> anyhow::Result<Measured> {
+    let (stock, params) = stock_of(run, work)?;
     stock.compare(
         run,
         &Node::start(run, "base", &json!(params))?,
@@ -74,7 +75,7 @@ pub fn base(run: &Run, work: Work) -> anyhow::Result<Measured> {
 
 /// Also checks that the node refuses a false inner proof, and writes the contract.
 pub fn aggregation(run: &Run) -> anyhow::Result<Measured> {
-    let (stock, params, mut input) = run.stock(|| aggregate(run))?;
+    let (stock, params, mut input) = run.stock("stock", || aggregate(run))?;
     let node = Node::start(run, "aggregation", &json!(params))?;
     let measured = stock.compare(run, &node, &json!(input))?;
 
@@ -159,8 +160,8 @@ impl Stock {
         let (key, columns, break_points) = (key?, shape.params(), shape.break_points());
         drop(shape);
         let (circuit, building) = timed(|| witness(columns.clone(), break_points));
-        let circuit = Timed::new(circuit?);
-        let instance = circuit.circuit.instances().concat();
+        let circuit = circuit?;
+        let instance = circuit.instances().concat();
         let mut transcript = Transcript::new(Vec::new());
         let (proved, proving) = timed(|| {
             create_proof::<Scheme, ProverSHPLONK<_>, _, _, _, _>(
@@ -176,7 +177,6 @@ impl Stock {
         let figures = Some(Figures {
             keys: shaping + keys,
             proof: building + proving,
-            witness: building + circuit.seconds.get(),
             memory: meter::peak(),
         });
         Ok(Self {
@@ -187,49 +187,32 @@ impl Stock {
         })
     }
 
-    /// Has the node prove, and verifies that proof with this key and these public inputs.
+    /// Has the node prove, and verifies that proof.
     fn compare(self, run: &Run, node: &Node<'_>, input: &Value) -> anyhow::Result<Measured> {
         let (proof, node) = node.measure(input)?;
-        let key = VerifyingKey::from_bytes::<Builder>(&self.verifying_key, RawBytes, self.columns)?;
+        Ok(Measured {
+            cells: self.verify(run, &proof)?,
+            node,
+            stock: self.figures,
+        })
+    }
+
+    /// Verifies a proof with this key and these public inputs, and returns the circuit's advice cells.
+    pub fn verify(&self, run: &Run, proof: &[u8]) -> anyhow::Result<usize> {
+        let key = VerifyingKey::from_bytes::<Builder>(
+            &self.verifying_key,
+            RawBytes,
+            self.columns.clone(),
+        )?;
         let setup = setup::forgeable(&run.params, run.k)?;
         verify_proof::<Scheme, VerifierSHPLONK<_>, _, _, _>(
             &setup,
             &key,
             SingleStrategy::new(&setup),
             &[&[&self.instance]],
-            &mut Transcript::new(&proof[..]),
+            &mut Transcript::new(proof),
         )
         .context("stock halo2-axiom refuses the node's proof")?;
-        Ok(Measured {
-            cells: key.cs().num_advice_columns() << run.k,
-            node,
-            stock: self.figures,
-        })
-    }
-}
-
-impl<C: Circuit<Fr>> Circuit<Fr> for Timed<C> {
-    type Config = C::Config;
-    type FloorPlanner = C::FloorPlanner;
-    type Params = C::Params;
-
-    fn without_witnesses(&self) -> Self {
-        Self::new(self.circuit.without_witnesses())
-    }
-
-    fn params(&self) -> C::Params {
-        self.circuit.params()
-    }
-
-    fn configure_with_params(meta: &mut ConstraintSystem<Fr>, params: C::Params) -> C::Config {
-        C::configure_with_params(meta, params)
-    }
-
-    fn configure(meta: &mut ConstraintSystem<Fr>) -> C::Config {
-        C::configure(meta)
-    }
-
-    fn synthesize(&self, config: C::Config, layouter: impl Layouter<Fr>) -> Result<(), Error> {
-        self.time(|circuit| circuit.synthesize(config, layouter))
+        Ok(key.cs().num_advice_columns() << run.k)
     }
 }

@@ -3,8 +3,11 @@
 mod ipa;
 mod kzg;
 mod meter;
+mod native;
 mod node;
 mod setup;
+mod task;
+mod witnesses;
 
 use std::{fs, path::PathBuf};
 
@@ -18,8 +21,10 @@ use crate::meter::Figures;
 /// The private input of every proof.
 const SECRET: u32 = 3;
 
-/// Name, k and circuit of each row.
-const ROWS: [(&str, u32, Kind); 10] = [
+/// Name, k and circuit.
+type Row = (&'static str, u32, Kind);
+
+const ROWS: [Row; 10] = [
     ("base-13", 13, Kind::Base(Work::Chain(3))),
     ("base-16", 16, Kind::Base(Work::Chain(4))),
     ("base-19", 19, Kind::Base(Work::Chain(3))),
@@ -53,9 +58,12 @@ enum Kind {
 }
 
 /// The settings of one row's run.
+#[derive(Clone)]
 struct Run {
     /// The program `aureole`.
     program: PathBuf,
+    /// This workspace in the program's checkout, from which it builds its plugins.
+    workspace: PathBuf,
     /// For the node's data and log, and the bundle.
     folder: PathBuf,
     /// For public parameters, which later runs use again.
@@ -70,12 +78,27 @@ struct Run {
 }
 
 impl Run {
-    /// Runs stock halo2's side of the row, and keeps its results for `--reuse-stock`.
+    /// The same run with the release in the checkout that `AUREOLE_RELEASED_CHECKOUT` names.
+    fn earlier(&self) -> Option<Self> {
+        let checkout = std::path::absolute(std::env::var_os("AUREOLE_RELEASED_CHECKOUT")?).ok()?;
+        Some(Self {
+            program: checkout.join("target/release/aureole"),
+            workspace: checkout.join("tests/bench/large"),
+            folder: self
+                .folder
+                .with_file_name("earlier")
+                .join(self.folder.file_name()?),
+            ..self.clone()
+        })
+    }
+
+    /// Runs a step of the row that our speed has no part in, and keeps its results for `--reuse-stock`.
     fn stock<T: Serialize + DeserializeOwned>(
         &self,
+        step: &str,
         work: impl FnOnce() -> anyhow::Result<T>,
     ) -> anyhow::Result<T> {
-        let path = self.folder.with_extension("stock.json");
+        let path = self.folder.with_extension(format!("{step}.json"));
         if self.reuse_stock && path.exists() {
             return Ok(serde_json::from_slice(&fs::read(path)?)?);
         }
@@ -93,13 +116,19 @@ struct Measured {
     stock: Option<Figures>,
 }
 
+fn title(name: &str) -> &str {
+    let published = PUBLISHED.iter().find(|row| row.0 == name);
+    published.map_or(name, |row| row.1)
+}
+
 fn main() -> anyhow::Result<()> {
     let usage = format!(
-        "use: aureole-large AUREOLE [--verify-only] [--twice] [--reuse-stock] [ROW...]\nrows: {}",
+        "use: aureole-large AUREOLE [sandbox|task] [--verify-only] [--twice] [--reuse-stock] [ROW...]\nrows: {}",
         ROWS.map(|row| row.0).join(" ")
     );
-    let mut words = std::env::args().skip(1);
+    let mut words = std::env::args().skip(1).peekable();
     let program = fs::canonicalize(words.next().unwrap_or_default()).context(usage.clone())?;
+    let bench = words.next_if(|word| word == "sandbox" || word == "task");
     let (mut rows, mut verify_only, mut twice, mut reuse_stock) = (Vec::new(), false, false, false);
     for word in words {
         match ROWS.iter().find(|row| row.0 == word) {
@@ -115,23 +144,35 @@ fn main() -> anyhow::Result<()> {
         rows.extend(PUBLISHED.iter().filter_map(named));
     }
 
+    let workspace = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
+    let runs = workspace.join("target/runs");
+    fs::create_dir_all(runs.join("params"))?;
+    let run_of = |&(name, k, _): &Row| Run {
+        program: program.clone(),
+        workspace: workspace.clone(),
+        folder: runs.join(name),
+        params: runs.join("params"),
+        k,
+        verify_only,
+        twice,
+        reuse_stock,
+    };
+    match (bench.as_deref(), &rows[0]) {
+        (None, _) => table(&rows, run_of),
+        (Some("sandbox"), _) => witnesses::table(&rows, run_of),
+        (_, row @ (_, _, Kind::Base(work))) => task::table(&run_of(row), *work),
+        _ => bail!("`task` needs a row of halo2-base or halo2-ecc"),
+    }
+}
+
+fn table(rows: &[Row], run_of: impl Fn(&Row) -> Run) -> anyhow::Result<()> {
     println!(
-        "| circuit | k | cells, millions | keys, s | proof with its witness, s | peak memory, MiB | witness, s |\n\
-         |---|---:|---:|---:|---:|---:|---:|"
+        "| circuit | k | cells, millions | keys, s | proof with its witness, s | peak memory, MiB |\n\
+         |---|---:|---:|---:|---:|---:|"
     );
-    let runs = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("target/runs");
     let mut done = Vec::new();
-    for &(name, k, kind) in &rows {
-        let run = Run {
-            program: program.clone(),
-            folder: runs.join(name),
-            params: runs.join("params"),
-            k,
-            verify_only,
-            twice,
-            reuse_stock,
-        };
-        fs::create_dir_all(&run.params)?;
+    for row @ &(name, k, kind) in rows {
+        let run = run_of(row);
         let measured = match kind {
             Kind::Base(work) => kzg::base(&run, work),
             Kind::Aggregation => kzg::aggregation(&run),
@@ -139,8 +180,7 @@ fn main() -> anyhow::Result<()> {
         };
         match measured {
             Ok(measured) => {
-                let title = PUBLISHED.iter().find(|row| row.0 == name);
-                let title = title.map_or(name, |row| row.1);
+                let title = title(name);
                 println!("| {title} | {k} | {} |", measured.columns().join(" | "));
                 done.push((name, measured));
             }
@@ -165,15 +205,12 @@ fn main() -> anyhow::Result<()> {
         "{} rows failed",
         rows.len() - done.len()
     );
-    let witness = |row: &Measured| Some(row.node.witness / row.stock.as_ref()?.witness);
-    let witness = done.iter().filter_map(|(_, row)| witness(row));
-    let witness = witness.reduce(f64::max);
-    println!("{}", json!({"bench": "large", "witness": witness}));
+    println!("{}", json!({"bench": "large"}));
     Ok(())
 }
 
 impl Measured {
-    fn columns(&self) -> [String; 5] {
+    fn columns(&self) -> [String; 4] {
         let both = |figure: fn(&Figures) -> f64, digits: usize| {
             let node = figure(&self.node);
             match self.stock.as_ref().map(figure) {
@@ -186,7 +223,6 @@ impl Measured {
             both(|it| it.keys, 1),
             both(|it| it.proof, 1),
             both(|it| it.memory, 0),
-            both(|it| it.witness, 3),
         ]
     }
 }

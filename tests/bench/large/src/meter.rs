@@ -1,6 +1,6 @@
 //! Time and memory of a proof. Memory comes from Linux's `/proc`.
 
-use std::{cell::Cell, fs, io, time::Instant};
+use std::{fs, io, time::Instant};
 
 use serde::{Deserialize, Serialize};
 
@@ -10,29 +10,7 @@ pub struct Figures {
     pub keys: f64,
     /// From the input to the proof, with the witness.
     pub proof: f64,
-    pub witness: f64,
     pub memory: f64,
-}
-
-/// A circuit that notes how long stock halo2's prover spends in its `synthesize`.
-pub struct Timed<C> {
-    pub circuit: C,
-    pub seconds: Cell<f64>,
-}
-
-impl<C> Timed<C> {
-    pub fn new(circuit: C) -> Self {
-        Self {
-            circuit,
-            seconds: Cell::new(0.0),
-        }
-    }
-
-    pub fn time<T>(&self, work: impl FnOnce(&C) -> T) -> T {
-        let (result, seconds) = timed(|| work(&self.circuit));
-        self.seconds.update(|sum| sum + seconds);
-        result
-    }
 }
 
 pub fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
@@ -55,6 +33,13 @@ pub fn family(parent: u32) -> f64 {
     let all = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok());
     let family = all.filter(|id| *id == parent || status(*id, "PPid:") == Some(parent.into()));
     family.filter_map(|id| status(id, "VmRSS:")).sum::<u64>() as f64 / 1024.0
+}
+
+/// How many threads of the whole machine run or wait for a core, besides this one.
+pub fn other_ready_threads() -> Option<u32> {
+    let load = fs::read_to_string("/proc/loadavg").ok()?;
+    let ready: u32 = load.split([' ', '/']).nth(3)?.parse().ok()?;
+    ready.checked_sub(1)
 }
 
 fn status(process: u32, field: &str) -> Option<u64> {

@@ -4,7 +4,7 @@ use std::{
     fs,
     process::{Child, Command},
     thread,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use anyhow::{Context as _, bail, ensure};
@@ -17,6 +17,9 @@ use crate::{
 
 /// How often the node's log and memory are read.
 const SAMPLE_EVERY: Duration = Duration::from_millis(100);
+
+/// How often the threads that are ready to run are counted.
+const COUNT_EVERY: Duration = Duration::from_millis(4);
 
 /// A node with one plugin. It stops when dropped.
 pub struct Node<'a> {
@@ -38,14 +41,46 @@ fn aureole(run: &Run) -> Command {
     command
 }
 
+/// Builds the plugin in this folder of the workspace, and puts it and its parameters into the run's folder.
+pub fn build(run: &Run, plugin: &str, params: &Value) -> anyhow::Result<()> {
+    fs::create_dir_all(&run.folder)?;
+    fs::write(run.folder.join("params.json"), params.to_string())?;
+    let built = aureole(run)
+        .args(["plugin", "build", "-o", "plugin.wasm"])
+        .arg(run.workspace.join(plugin))
+        .output()?;
+    ensure!(
+        built.status.success(),
+        "{}",
+        String::from_utf8_lossy(&built.stderr)
+    );
+    Ok(())
+}
+
+/// A finished task, and what the node did meanwhile.
+pub struct Watched {
+    task: Value,
+    pub proof: Vec<u8>,
+    /// The peak in MiB.
+    pub memory: f64,
+    /// The seconds of the witness, and those after it in which at most one thread was ready to run.
+    pub serial: f64,
+}
+
+impl Watched {
+    /// The time of a stage, or NaN.
+    pub fn seconds(&self, stage: &str) -> f64 {
+        self.task["timings_ms"][stage].as_f64().unwrap_or(f64::NAN) / 1000.0
+    }
+}
+
 impl<'a> Node<'a> {
     /// Starts a node, and builds and uploads the plugin in this folder of the workspace.
     pub fn start(run: &'a Run, plugin: &'a str, params: &Value) -> anyhow::Result<Self> {
         if run.folder.exists() {
             fs::remove_dir_all(&run.folder)?;
         }
-        fs::create_dir_all(&run.folder)?;
-        fs::write(run.folder.join("params.json"), params.to_string())?;
+        build(run, plugin, params)?;
         let log = fs::File::create(run.folder.join("node.log"))?;
         let process = aureole(run)
             .args("dev --unsafe-setup --no-plugins --listen 127.0.0.1:0 --params-dir".split(' '))
@@ -60,8 +95,6 @@ impl<'a> Node<'a> {
             url: String::new(),
         };
         node.url = node.address()?;
-        let source = format!("{}/{plugin}", env!("CARGO_MANIFEST_DIR"));
-        node.command(["plugin", "build", &source, "-o", "plugin.wasm"])?;
         node.command(["plugin", "upload", "plugin.wasm"])?;
         Ok(node)
     }
@@ -110,40 +143,59 @@ impl<'a> Node<'a> {
         )
     }
 
+    /// Proves an input, and samples the node's memory and threads meanwhile.
+    pub fn watch(&self, input: &Value) -> anyhow::Result<Watched> {
+        let (mut memory, mut alone, begun) = (0_f64, Vec::new(), Instant::now());
+        let task = thread::scope(|scope| {
+            let (proving, mut sampled) = (scope.spawn(|| self.prove(input)), begun);
+            while !proving.is_finished() {
+                let from = begun.elapsed().as_secs_f64();
+                if sampled.elapsed() > SAMPLE_EVERY {
+                    (memory, sampled) =
+                        (memory.max(meter::family(self.process.id())), Instant::now());
+                }
+                thread::sleep(COUNT_EVERY);
+                if meter::other_ready_threads().is_some_and(|count| count <= 1) {
+                    alone.push(from..begun.elapsed().as_secs_f64());
+                }
+            }
+            proving.join().ok().context("the client panicked")?
+        })?;
+        fs::write(self.run.folder.join("task.json"), format!("{task:#}"))?;
+        let proof = fs::read(self.run.folder.join("proof/proof.bin"))?;
+        let mut watched = Watched {
+            task,
+            proof,
+            memory,
+            serial: 0.0,
+        };
+        // Other threads prepare memory during the witness, but more cores would not shorten it.
+        let rest = watched.seconds("queue") + watched.seconds("witness")..watched.seconds("total");
+        let alone = alone.iter().filter(|it| rest.contains(&it.start));
+        watched.serial = rest.start + alone.map(|it| it.end - it.start).sum::<f64>();
+        Ok(watched)
+    }
+
     /// Proves an input, and returns the proof with its figures.
     pub fn measure(&self, input: &Value) -> anyhow::Result<(Vec<u8>, Figures)> {
-        let mut memory = 0_f64;
-        let mut prove = || {
-            thread::scope(|scope| {
-                let proving = scope.spawn(|| self.prove(input));
-                while !proving.is_finished() {
-                    memory = memory.max(meter::family(self.process.id()));
-                    thread::sleep(SAMPLE_EVERY);
-                }
-                proving.join().ok().context("the client panicked")?
-            })
-        };
-        let first = prove()?;
-        let task = if self.run.twice {
-            prove()?
+        let first = self.watch(input)?;
+        // The first task waits in the queue while its circuit is prepared.
+        let (keys, memory) = (first.seconds("queue"), first.memory);
+        let last = if self.run.twice {
+            self.watch(input)?
         } else {
-            first.clone()
+            first
         };
-        fs::write(self.run.folder.join("task.json"), format!("{task:#}"))?;
-        let seconds = |task: &Value, stage: &str| {
-            let millis = task["timings_ms"][stage].as_f64();
-            millis
-                .map(|millis| millis / 1000.0)
-                .with_context(|| format!("the task has no time for {stage}"))
-        };
-        let figures = Figures {
-            // The first task waits in the queue while its circuit is prepared.
-            keys: seconds(&first, "queue")?,
-            proof: seconds(&task, "total")? - seconds(&task, "queue")?,
-            witness: seconds(&task, "witness")?,
-            memory,
-        };
-        Ok((fs::read(self.run.folder.join("proof/proof.bin"))?, figures))
+        let proof = last.seconds("total") - last.seconds("queue");
+        let memory = memory.max(last.memory);
+        Ok((
+            last.proof,
+            Figures {
+                keys,
+                proof,
+                memory,
+            },
+        ))
     }
 }
 

@@ -15,6 +15,7 @@ mod memory;
 mod midnight;
 mod overhead;
 mod peer;
+mod sandbox;
 mod throughput;
 
 use anyhow::{Context as _, bail, ensure};
@@ -29,6 +30,9 @@ async fn main() -> anyhow::Result<()> {
     let name = arguments.next().context("name a measurement")?;
     if name == memory::ALONE {
         return memory::alone(arguments);
+    }
+    if name == "sandbox-call" {
+        return sandbox::call(&Vec::from_iter(arguments)).await;
     }
     let count: u32 = arguments
         .next()
