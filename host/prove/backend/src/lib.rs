@@ -18,6 +18,7 @@ mod options;
 mod proof;
 mod randomness;
 mod report;
+mod sieve;
 pub mod values;
 mod verdict;
 
@@ -36,4 +37,5 @@ pub use proof::{Proof, Timings};
 pub use randomness::OsRandomness;
 pub use rayon::ThreadPool;
 pub use report::{CircuitReport, CircuitSetup, ReportedInput, ReportedLint};
+pub use sieve::Sieve;
 pub use verdict::{Reason, Verdict, split_public_inputs};

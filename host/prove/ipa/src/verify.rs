@@ -1,6 +1,6 @@
 //! Verifies proofs with stock halo2, after a look at their lengths and encodings.
 
-use aureole_backend::{Reason, Verdict, split_public_inputs};
+use aureole_backend::{Reason, Sieve, Verdict, split_public_inputs};
 use aureole_ir::CheckedCircuit;
 use halo2_proofs::{
     plonk::{BatchVerifier, SingleVerifier, verify_proof},
@@ -9,6 +9,9 @@ use halo2_proofs::{
 use pasta_curves::{EqAffine, Fp};
 
 use crate::{Error, VerifyingKeys, limits::BATCH_MAX, rebuild::guard, values};
+
+/// Shared by all batches, because the next one is likely to have as many invalid proofs as the last.
+static SIEVE: Sieve = Sieve::new();
 
 /// A proof whose lengths are right, on its way into halo2.
 struct Item<'a> {
@@ -37,8 +40,7 @@ impl VerifyingKeys {
     }
 }
 
-/// Verifies proofs of so many witnesses each, sharing the one large multiexponentiation. When a batch fails,
-/// halves of it are tried until the bad ones are found.
+/// Verifies proofs of so many witnesses each, sharing the one large multiexponentiation.
 pub(crate) fn batch(
     circuit: &CheckedCircuit,
     keys: &VerifyingKeys,
@@ -53,13 +55,14 @@ pub(crate) fn batch(
             Err(reason) => set(&mut verdicts, index, Verdict::Invalid { reason }),
         }
     }
-    let mut pending: Vec<&[Item<'_>]> = items.chunks(BATCH_MAX).collect();
-    while let Some(batch) = pending.pop() {
-        if let [item] = batch {
-            set(&mut verdicts, item.index, verify_one(keys, item)?);
-        } else if !all_valid(keys, batch)? {
-            let (left, right) = batch.split_at(batch.len() / 2);
-            pending.extend([left, right]);
+    for batch in items.chunks(BATCH_MAX) {
+        let valid = SIEVE.sift(batch.len(), |group| match &batch[group] {
+            [item] => verify_one(keys, item).map(|verdict| verdict.is_valid()),
+            group => all_valid(keys, group),
+        })?;
+        for (item, _) in batch.iter().zip(valid).filter(|(_, valid)| !valid) {
+            let reason = Reason::Proof;
+            set(&mut verdicts, item.index, Verdict::Invalid { reason });
         }
     }
     Ok(verdicts)

@@ -17,6 +17,7 @@ use halo2_axiom::{
         commitment::Params as _,
         kzg::{
             commitment::{KZGCommitmentScheme, ParamsKZG},
+            msm::DualMSM,
             multiopen::{ProverSHPLONK, VerifierSHPLONK},
             strategy::AccumulatorStrategy,
         },
@@ -53,6 +54,9 @@ pub(crate) struct Verifier<'a> {
     pub(crate) params: &'a ParamsKZG<Bn256>,
     pub(crate) key: &'a VerifyingKey<G1Affine>,
 }
+
+/// The pairing equation that a proof's commitments must satisfy.
+pub(crate) struct Equation<'a>(AccumulatorStrategy<'a, Bn256>);
 
 pub(crate) fn verifying_key(
     circuit: &CheckedCircuit,
@@ -183,51 +187,58 @@ impl Prover<'_> {
 // === impl Verifier ===
 
 impl<'p> Verifier<'p> {
-    /// Returns whether all proofs are valid; their lengths were checked. The equations of their commitments are added
-    /// with random weights. Each proof comes with the public inputs of each of its witnesses.
-    pub(crate) fn verify(
+    /// Reads a proof whose length was checked, with the public inputs of each of its witnesses.
+    pub(crate) fn equation(
         self,
-        proofs: &[(Vec<&[u8]>, &[u8])],
+        public_inputs: &[&[u8]],
+        proof: &[u8],
         format: ProofFormat,
-    ) -> Result<(), Error> {
-        if proofs.is_empty() {
-            return Ok(());
+    ) -> Result<Equation<'p>, Error> {
+        let instance = public_inputs
+            .iter()
+            .map(|part| values::instance(self.circuit.circuit(), part));
+        let instance = instance.collect::<Result<Vec<_>, _>>()?;
+        match format {
+            ProofFormat::Halo2 => {
+                self.read(&instance, Blake2bRead::<_, _, Challenge255<_>>::init(proof))
+            }
+            ProofFormat::Evm => self.read(
+                &instance,
+                EvmTranscript::<_, NativeLoader, _, _>::init(proof),
+            ),
+            ProofFormat::Poseidon => self.read(&instance, poseidon(proof)),
         }
-        let mut sum = AccumulatorStrategy::new(self.params);
-        for (public_inputs, proof) in proofs {
-            let instance = public_inputs
-                .iter()
-                .map(|part| values::instance(self.circuit.circuit(), part));
-            let instance = instance.collect::<Result<Vec<_>, _>>()?;
-            sum = match format {
-                ProofFormat::Halo2 => self.read(
-                    &instance,
-                    Blake2bRead::<_, _, Challenge255<_>>::init(*proof),
-                    sum,
-                ),
-                ProofFormat::Evm => self.read(
-                    &instance,
-                    EvmTranscript::<_, NativeLoader, _, _>::init(*proof),
-                    sum,
-                ),
-                ProofFormat::Poseidon => self.read(&instance, poseidon(*proof), sum),
-            }?;
-        }
-        let holds = guard("verify_proof", || {
-            VerificationStrategy::<KZGCommitmentScheme<Bn256>, VerifierSHPLONK<'_, Bn256>>::finalize(
-                sum,
-            )
-        })?;
-        holds.then_some(()).ok_or(Error::Invalid)
     }
 
-    /// Reads a proof, and adds the equation that its commitments must satisfy.
+    /// Returns whether all equations hold. They are added with random weights, so that one pairing decides.
+    pub(crate) fn all_hold(self, equations: &[&Equation<'p>]) -> Result<bool, Error> {
+        type Scheme = KZGCommitmentScheme<Bn256>;
+        type Opening<'a> = VerifierSHPLONK<'a, Bn256>;
+        guard("verify_proof", || {
+            if let [one] = equations {
+                return VerificationStrategy::<Scheme, Opening<'_>>::finalize(one.0.clone());
+            }
+            let (mut sum, mut added) = (DualMSM::new(self.params), 0);
+            for equation in equations {
+                // A strategy shows its terms only here, after it has multiplied them by a new random weight.
+                let _ = VerificationStrategy::<Scheme, Opening<'_>>::process(
+                    equation.0.clone(),
+                    |weighted| {
+                        sum.add_msm(weighted);
+                        added += 1;
+                        Err(halo2_axiom::plonk::Error::Opening)
+                    },
+                );
+            }
+            added == equations.len() && sum.check()
+        })
+    }
+
     fn read<T, E>(
         self,
         instances: &[Vec<Vec<Fr>>],
         mut transcript: T,
-        sum: AccumulatorStrategy<'p, Bn256>,
-    ) -> Result<AccumulatorStrategy<'p, Bn256>, Error>
+    ) -> Result<Equation<'p>, Error>
     where
         T: TranscriptRead<G1Affine, E>,
         E: EncodedChallenge<G1Affine>,
@@ -238,11 +249,11 @@ impl<'p> Verifier<'p> {
             verify_proof::<KZGCommitmentScheme<Bn256>, VerifierSHPLONK<_>, _, _, _>(
                 self.params,
                 self.key,
-                sum,
+                AccumulatorStrategy::new(self.params),
                 &instances,
                 &mut transcript,
             )
         })?;
-        read.map_err(|_| Error::Invalid)
+        read.map(Equation).map_err(|_| Error::Invalid)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{fmt, fmt::Write as _, sync::Arc};
 
-use aureole_backend::split_public_inputs;
+use aureole_backend::{Sieve, split_public_inputs};
 use aureole_ir::{Backend, CheckedCircuit, Field, Witness};
 use halo2_axiom::{
     halo2curves::bn256::{Fr, G1Affine},
@@ -31,6 +31,9 @@ pub const CRATES: &str = "halo2-axiom 0.5.3, halo2curves-axiom 0.7.3";
 
 /// A batch of up to so many proofs is verified with one pairing.
 const SHARE_MIN: usize = 16;
+
+/// Shared by all batches, because the next one is likely to have as many invalid proofs as the last.
+static SIEVE: Sieve = Sieve::new();
 
 /// A verifying key with its circuit and parameters.
 ///
@@ -90,7 +93,8 @@ impl<O: Origin> VerifyingKeys<O> {
         proof: &[u8],
         format: ProofFormat,
     ) -> Result<(), Error> {
-        self.verify_together(1, &[(public_inputs, proof)], format)
+        let mut results = self.verify_share(1, &[(public_inputs, proof)], format);
+        results.pop().unwrap_or(Err(Error::Invalid))
     }
 
     /// Verifies many proofs with a pairing for each thread, and returns a result for each proof, in order.
@@ -114,50 +118,56 @@ impl<O: Origin> VerifyingKeys<O> {
     ) -> Vec<Result<(), Error>> {
         let share = proofs.len().div_ceil(rayon::current_num_threads());
         let shares = proofs.par_chunks(share.max(SHARE_MIN));
-        let results = shares.flat_map_iter(|share| self.verify_share(witnesses, share, format));
+        let results = shares.flat_map_iter(|share| {
+            let verify = || self.verify_share(witnesses, share, format);
+            // halo2-axiom splits even a small sum among all threads of its pool, which adds work.
+            let alone = || rayon::ThreadPoolBuilder::new().num_threads(1).build().ok();
+            match (proofs.len() >= SHARE_MIN).then(alone).flatten() {
+                Some(pool) => pool.install(verify),
+                None => verify(),
+            }
+        });
         results.collect()
     }
 
-    /// Verifies proofs with one pairing. If some are invalid, halves are verified until those are found.
+    /// Reads each proof once. One pairing verifies them all, unless some are invalid.
     fn verify_share(
         &self,
         witnesses: u32,
         proofs: &[(&[u8], &[u8])],
         format: ProofFormat,
     ) -> Vec<Result<(), Error>> {
-        match (self.verify_together(witnesses, proofs, format), proofs) {
-            (Ok(()), _) => proofs.iter().map(|_| Ok(())).collect(),
-            (Err(error), [_]) => vec![Err(error)],
-            (Err(_), _) => {
-                let (left, right) = proofs.split_at(proofs.len() / 2);
-                let mut results = self.verify_share(witnesses, left, format);
-                results.extend(self.verify_share(witnesses, right, format));
-                results
-            }
-        }
-    }
-
-    /// Returns whether all proofs are valid.
-    fn verify_together(
-        &self,
-        witnesses: u32,
-        proofs: &[(&[u8], &[u8])],
-        format: ProofFormat,
-    ) -> Result<(), Error> {
-        let mut checked = Vec::with_capacity(proofs.len());
-        for (public_inputs, proof) in proofs {
-            checked.push((self.check(witnesses, public_inputs, proof, format)?, *proof));
-        }
+        let (circuit, params) = (&*self.circuit, self.params.halo2());
         let verifier = halo2::Verifier {
-            circuit: &self.circuit,
-            params: self.params.halo2(),
+            circuit,
+            params,
             key: &self.key,
         };
-        verifier.verify(&checked, format)?;
-        let mut each = checked.iter().flat_map(|(public_inputs, _)| public_inputs);
-        each.try_for_each(|inputs| {
-            crate::accumulator::decide(self.circuit.circuit(), self.params.halo2(), inputs)
-        })
+        let read = proofs.iter().map(|(public_inputs, proof)| {
+            let parts = self.check(witnesses, public_inputs, proof, format)?;
+            Ok((verifier.equation(&parts, proof, format)?, parts))
+        });
+        let read: Vec<Result<_, Error>> = read.collect();
+        let equations = Vec::from_iter(read.iter().flatten().map(|(equation, _)| equation));
+        let sifted = SIEVE.sift(equations.len(), |group| {
+            verifier.all_hold(&equations[group])
+        });
+        let mut sifted = sifted.unwrap_or_default().into_iter();
+        let results = read.into_iter().map(|read| {
+            let (equation, parts) = read?;
+            // After a panic of halo2-axiom, each proof gets its own result.
+            if !sifted
+                .next()
+                .map_or_else(|| verifier.all_hold(&[&equation]), Ok)?
+            {
+                return Err(Error::Invalid);
+            }
+            let mut parts = parts.into_iter();
+            parts.try_for_each(|inputs| {
+                crate::accumulator::decide(circuit.circuit(), params, inputs)
+            })
+        });
+        results.collect()
     }
 
     /// Checks lengths and encodings, and returns the public inputs of each witness.
