@@ -12,11 +12,11 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
 use aureole_api::Problem;
-use aureole_ledger::{KeyId, Role, TenantId};
+use aureole_ledger::{Digest, KeyId, Role, TenantId};
 use aureole_verbs::{Authenticate, Caller, Credential, Gateway, KeyHash};
 
 use super::Relay;
@@ -29,6 +29,9 @@ const REMEMBERED_FOR: Duration = Duration::from_secs(10);
 /// Most cached callers. A full cache is cleared.
 const REMEMBERED_MAX: usize = 4096;
 
+/// The leader's answer to one lookup of a key.
+type Lookup = tokio::sync::OnceCell<Result<Option<Caller>, Problem>>;
+
 /// Authenticates callers without asking the leader, where possible.
 #[derive(Debug, Default)]
 pub(crate) struct AuthCache {
@@ -36,6 +39,8 @@ pub(crate) struct AuthCache {
     tokens: Option<Tokens>,
     remembered: Mutex<BTreeMap<KeyId, Remembered>>,
     unknown_keys: UnknownKeyLimiter,
+    /// The running lookups, by the key's id and the hash of its secret.
+    lookups: Mutex<BTreeMap<(KeyId, Digest), Weak<Lookup>>>,
     /// Token holders that the leader recently accepted, by tenant and subject, with the entry's
     /// expiry.
     accepted: Mutex<BTreeMap<(TenantId, String), Instant>>,
@@ -57,6 +62,7 @@ impl AuthCache {
             tokens,
             remembered: Mutex::default(),
             unknown_keys: UnknownKeyLimiter::default(),
+            lookups: Mutex::default(),
             accepted: Mutex::default(),
         }
     }
@@ -112,6 +118,18 @@ impl AuthCache {
         known.is_some_and(|known| known.key.matches(key))
     }
 
+    /// Joins a key's running lookup, or begins one. Otherwise a burst with one valid key would count as many unknown keys.
+    fn lookup(&self, key: &KeyHash) -> Arc<Lookup> {
+        let mut lookups = self.lookups.lock().unwrap_or_else(PoisonError::into_inner);
+        let running = lookups.get(&(key.id, key.secret)).and_then(Weak::upgrade);
+        running.filter(|it| !it.initialized()).unwrap_or_else(|| {
+            let lookup = Arc::new(Lookup::new());
+            lookups.retain(|_, it| it.strong_count() > 0);
+            lookups.insert((key.id, key.secret), Arc::downgrade(&lookup));
+            lookup
+        })
+    }
+
     /// Removes a key that is no longer valid.
     fn forget(&self, key: &KeyHash) {
         let mut remembered = self.lock();
@@ -160,10 +178,27 @@ impl Relay {
         {
             return Ok(Some(caller));
         }
-        let unknown_keys = &self.auth_cache.unknown_keys;
-        if unknown_keys.has_refused(key, Instant::now()) {
+        if self
+            .auth_cache
+            .unknown_keys
+            .has_refused(key, Instant::now())
+        {
             return Ok(None);
         }
+        let lookup = self.auth_cache.lookup(key);
+        lookup
+            .get_or_try_init(|| self.look_up(key, client))
+            .await?
+            .clone()
+    }
+
+    /// Asks the leader for a key's caller. The outer error is the limit of this client's address, which is not shared.
+    async fn look_up(
+        &self,
+        key: &KeyHash,
+        client: IpAddr,
+    ) -> Result<Result<Option<Caller>, Problem>, Problem> {
+        let unknown_keys = &self.auth_cache.unknown_keys;
         let counted = match self.auth_cache.has_remembered(key) {
             true => None,
             false => Some(unknown_keys.count(client, Instant::now())?),
@@ -177,16 +212,15 @@ impl Relay {
             (_, Some(counted)) => unknown_keys.give_back(counted),
             _ => {}
         }
-        let caller = answer?;
-        match (&caller, self.local()) {
-            (Some(caller), None) => self.auth_cache.remember(key, caller),
-            (Some(_), Some(local)) if local.desk.knows(key) => tracing::debug!(
+        match (&answer, self.local()) {
+            (Ok(Some(caller)), None) => self.auth_cache.remember(key, caller),
+            (Ok(Some(_)), Some(local)) if local.desk.knows(key) => tracing::debug!(
                 key = %key.id,
                 "the leader accepts a key that is invalid here: this member lags, or its clock is ahead"
             ),
             _ => {}
         }
-        Ok(caller)
+        Ok(answer)
     }
 
     /// Whether a caller may get cached answers without a check at the leader.
