@@ -41,6 +41,7 @@ RELEASED_OPEN = {"Circuit", "Explanation", "Failure", "Plugin", "Problem", "Task
 # The field of each verdict that Python's `if` tests.
 TRUTH = {
     "CheckReport": "satisfied",
+    "FileVerdict": "valid",
     "Health": "ready",
     "Verdict": "valid",
     "VerifyBatchReport": "valid",

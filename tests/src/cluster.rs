@@ -5,6 +5,7 @@
 
 mod audit;
 mod config;
+mod gateways;
 mod leftovers;
 mod members;
 mod offer;

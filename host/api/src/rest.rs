@@ -49,7 +49,9 @@ pub use overview::{
     ClusterMember, ClusterStanding, OVERVIEW_TENANTS_MAX, Overview, TaskCounts, TenantLoad,
 };
 pub use plugin::{Plugin, PluginList, PluginState, PublicInputName};
-pub use proof::{Elements, ProofRecord, PublicInputs, Verdict, VerifyRequest};
+pub use proof::{
+    Elements, FileVerdict, ProofRecord, PublicInputs, Verdict, VerifyFileRequest, VerifyRequest,
+};
 pub use reference::{PluginRef, ReferenceError};
 pub use rollout::{
     Ceremony, CeremonyList, Naming, PluginSettings, PluginSettingsRequest, PreflightRequest,

@@ -237,6 +237,9 @@ pub(crate) struct Settings {
     /// Download Midnight's missing parameters and built-in circuits [default: only in the single node of `aureole dev`]
     #[arg(long)]
     pub(crate) midnight_fetch: bool,
+    /// Whether this gateway verifies its callers' proofs. Otherwise the leader does
+    #[arg(long, value_name = "BOOL", env = "AUREOLE_HTTP_VERIFY")]
+    pub(crate) http_verify: Option<bool>,
     /// One of Midnight's own proof servers, which gets the requests that Aureole cannot prove, with their secrets
     /// [default: none]
     #[arg(

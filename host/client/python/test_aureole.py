@@ -169,6 +169,14 @@ class Proving(unittest.TestCase):
         report = self.node.verify_all(done[0]["circuit"], proofs)
         self.assertEqual([verdict["valid"] for verdict in report["verdicts"]], [True, False, True])
 
+    def test_a_proof_file_is_verified_under_the_expected_key(self):
+        task = self.node.prove("merkle", INPUT)
+        file = self.node.proof_file(task)
+        verdict = self.node.verify_file(file, circuit=task.circuit)
+        self.assertEqual(verdict.public_inputs, task.public_inputs)
+        self.assertTrue(self.node.verify_file(json.loads(file), key=verdict.key_digest))
+        self.assertFalse(self.node.verify_file(file.decode(), key=verdict.key_digest, public_inputs={"root": 1}))
+
     def test_one_proof_covers_many_inputs(self):
         inputs = [dict(INPUT, leaves=INPUT["leaves"][:count]) for count in (2, 3)]
         task = self.node.prove_together("merkle", iter(inputs), priority=9)

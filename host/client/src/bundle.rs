@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use aureole_api::rest::{Circuit, Revocation, Task};
+use aureole_api::rest::{Circuit, FileVerdict, Revocation, Task, VerifyFileRequest};
 use bytes::Bytes;
 use reqwest::Method;
 use sha2::{Digest as _, Sha256};
@@ -30,6 +30,19 @@ pub struct Bundle {
 // === impl Client ===
 
 impl Client {
+    /// Verifies a proof file on the node, under the circuit or key that the request names. The verdict on a valid proof
+    /// has its public inputs.
+    ///
+    /// # Errors
+    /// See [`Error`]. An invalid proof is a result, and a malformed file is an error.
+    pub async fn verify_file(&self, request: &VerifyFileRequest) -> Result<FileVerdict, Error> {
+        let path = path(&["proofs", "verify:file"]);
+        let answer = self
+            .http
+            .post(&path, &[], request, Duration::ZERO, Twice::Same);
+        answer.await?.document()
+    }
+
     /// Downloads the proof file of a finished task: JSON with all that verification needs. Save it
     /// unchanged; `aureole verify` and the verifier page read it.
     ///

@@ -14,6 +14,7 @@ import type {
   Drawing,
   EventKind,
   Explanation,
+  FileVerdict,
   Health,
   Key,
   KeyRequest,
@@ -248,6 +249,14 @@ export class Aureole {
     circuit: string | Circuit,
     proofs: Iterable<[PublicInputs, Uint8Array]> | Iterable<[SentPublicInputs, Uint8Array | string]>,
   ): Promise<VerifyBatchReport>;
+  /**
+   * Verifies a proof file, given as its text, its bytes or its parsed JSON. Name the `circuit` that you expect, or
+   * the digest of its `key`. `publicInputs` are values that the proof must have. Test the verdict's `valid`.
+   */
+  verifyFile(
+    file: string | Uint8Array | ArrayBuffer | { [key: string]: Json },
+    expected: ({ circuit: string | Circuit } | { key: string }) & { publicInputs?: SentPublicInputs } & Abortable,
+  ): Promise<FileVerdict>;
   /** The receipt of a task's proof. It can be verified offline with the log's key. */
   receipt(task: string | Task): Promise<{ [key: string]: unknown }>;
   /** The newest signed checkpoint of the log, a signed note. */

@@ -8,7 +8,7 @@
  * because each has an idempotency key.
  */
 
-import { bytesOf, claim, hex, idOf, known, only, pluginPath, quoted, text } from "./src/encode.mjs";
+import { bytesOf, claim, elements, hex, idOf, known, only, pluginPath, quoted, text } from "./src/encode.mjs";
 import { AureoleError, BadResponse, InvalidSignature, TaskFailed, TaskUnfinished } from "./src/errors.mjs";
 import { Following, hasEnded } from "./src/following.mjs";
 import { Http } from "./src/http.mjs";
@@ -264,6 +264,20 @@ export class Aureole {
     const claims = Array.from(proofs, ([publicInputs, proof]) => claim(publicInputs, proof));
     const body = { circuit: idOf(circuit), proofs: claims };
     return this.#http.json("POST", "/proofs/verify:batch", { body, patience: WORK_MAX });
+  }
+
+  async verifyFile(file, expected) {
+    const { circuit, key, publicInputs = {}, signal } = only(expected, "circuit", "key", "publicInputs", "signal");
+    // JSON would leave such a name out, and then any value would pass.
+    const unset = Object.keys(publicInputs).find((name) => publicInputs[name] === undefined);
+    if (unset !== undefined) throw new TypeError(`the expected public input "${unset}" is undefined`);
+    const body = {
+      file: ArrayBuffer.isView(file) || file instanceof ArrayBuffer ? text(file) : file,
+      circuit: circuit === undefined ? undefined : idOf(circuit),
+      key,
+      public_inputs: elements(publicInputs),
+    };
+    return this.#http.json("POST", "/proofs/verify:file", { body, patience: WORK_MAX, signal });
   }
 
   // Receipts. `aureole receipts` and other readers of C2SP logs can check these answers.

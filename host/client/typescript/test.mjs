@@ -158,6 +158,16 @@ test("a batch is submitted and verified at once", async () => {
   assert.deepEqual(verdicts.map((verdict) => verdict.valid), [true, false, true]);
 });
 
+test("a proof file is verified under the expected key", async () => {
+  const task = await node.prove("merkle", INPUT);
+  const file = await node.proofFile(task);
+  const { key_digest: key, public_inputs } = await node.verifyFile(file, { circuit: task.circuit });
+  assert.deepEqual(public_inputs, task.public_inputs);
+  assert.equal((await node.verifyFile(Buffer.from(file), { key })).valid, true);
+  assert.equal((await node.verifyFile(JSON.parse(file), { key, publicInputs: { root: 1 } })).valid, false);
+  await assert.rejects(node.verifyFile(file, { key, publicInputs: { root: undefined } }), TypeError);
+});
+
 test("one proof covers many inputs", async () => {
   const inputs = [2, 3].map((count) => ({ ...INPUT, leaves: INPUT.leaves.slice(0, count) }));
   const task = await node.proveTogether("merkle", inputs, { priority: 9 });

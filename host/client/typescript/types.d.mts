@@ -507,6 +507,29 @@ export interface Failure {
   [key: string]: unknown;
 }
 
+/** The result of verifying a proof file. */
+export interface FileVerdict {
+  /** Id of the expected circuit. */
+  circuit: string;
+  /** Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge a valid proof. */
+  forgeable?: boolean;
+  /** Digest of its verifying key. */
+  key_digest: string;
+  /** The public inputs by name. Empty unless the proof is valid. */
+  public_inputs: PublicInputs;
+  /** Why it is not valid. */
+  reason?: string;
+  /** Set if that key is revoked. Then the proof is not valid. */
+  revoked?: Revocation;
+  /**
+   * The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to
+   * trust it.
+   */
+  trusted_ceremony?: string;
+  /** Whether the proof is valid for the expected key and public inputs, and the key is not revoked. */
+  valid: boolean;
+}
+
 /** Whether the node accepts work, with the checks of what it depends on. */
 export interface Health {
   /** The checks by name. They contain no addresses or paths. */
@@ -1246,6 +1269,21 @@ export interface VerifyBatchRequest {
   circuit: string;
   /** The proofs, 1 to 64. */
   proofs: ProofClaim[];
+}
+
+/**
+ * A request to verify a proof file. It must have `circuit` or `key`, because a file cannot choose its
+ * own key.
+ */
+export interface VerifyFileRequest {
+  /** Id of the circuit that the proof must be for. */
+  circuit?: string;
+  /** The proof file: its text as a string, or its JSON object. */
+  file: Sent;
+  /** Digest of the verifying key that the proof must be for. A circuit on the node must have this key. */
+  key?: string;
+  /** The values that some or all of the public inputs must have. */
+  public_inputs?: PublicInputs;
 }
 
 /** A request to verify a proof. */

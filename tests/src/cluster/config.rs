@@ -164,7 +164,7 @@ fn addresses(
 
 /// Holds a free port below those that systems give to outgoing connections: one of them could take the port
 /// of a server that is down for a moment.
-fn unused() -> anyhow::Result<TcpListener> {
+pub(super) fn unused() -> anyhow::Result<TcpListener> {
     loop {
         let port = 10_000 + getrandom::u32()? % 20_000;
         match TcpListener::bind((Ipv4Addr::LOCALHOST, u16::try_from(port)?)) {

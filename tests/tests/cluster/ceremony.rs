@@ -20,7 +20,7 @@ pub(crate) fn element(value: u64) -> String {
 
 /// A `.ptau` file for 2^7 rows of a ceremony that is not known. It has every second point of the real file, so
 /// its secret is the square of the real one.
-fn unknown_ceremony() -> anyhow::Result<Vec<u8>> {
+pub(crate) fn unknown_ceremony() -> anyhow::Result<Vec<u8>> {
     let real = std::fs::read(CEREMONY)?;
     let mut file = real[..68].to_vec();
     // The number of sections, and the power.

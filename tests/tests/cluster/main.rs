@@ -39,5 +39,6 @@ mod secrets;
 mod slow;
 mod story;
 mod unequal;
+mod verifying;
 mod webhooks;
 mod workers;

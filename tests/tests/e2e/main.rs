@@ -61,5 +61,6 @@ mod tenants;
 mod together;
 mod tokens;
 mod top;
+mod verify_file;
 mod versions;
 mod webhooks;

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::neighbour::is_unharmed;
 
-/// Connections that send junk at the same time: two more than a tenant finds places.
+/// Connections that send junk at the same time. Their tenant's queue has room for all.
 const CONNECTIONS: usize = 10;
 
 /// Proofs of a batch: each takes the verifier milliseconds, all of them half a second.
@@ -22,8 +22,7 @@ const BATCH: usize = 16;
 /// Verdicts that a neighbour asks for meanwhile, and proofs that are made.
 const NEIGHBOURS: u64 = 2;
 
-/// Checks that a neighbour asks for meanwhile: with all places taken by others it would not get all of
-/// them.
+/// Checks that a neighbour asks for meanwhile.
 const CHECKS: u32 = 10;
 
 /// Sends a document under a key.
@@ -131,8 +130,8 @@ async fn junk_of_one_tenant_keeps_no_other_from_a_verdict_nor_from_a_proof() -> 
     )?;
     eprintln!("{BATCH} proofs of junk at a time were answered by status: {all:?}");
     ensure!(
-        all.contains_key(&200) && all.contains_key(&503),
-        "there was no flood: {all:?}"
+        all.keys().eq(&[200]),
+        "the flood did not wait in its queue: {all:?}"
     );
     is_unharmed(&node)
 }
@@ -166,8 +165,8 @@ async fn checks_of_one_tenant_keep_no_other_from_a_check() -> anyhow::Result<()>
     )?;
     eprintln!("checks of a flood were answered by status: {all:?}");
     ensure!(
-        all.contains_key(&200) && all.contains_key(&503),
-        "there was no flood: {all:?}"
+        all.keys().eq(&[200]),
+        "the flood did not wait in its queue: {all:?}"
     );
     is_unharmed(&node)
 }

@@ -63,7 +63,10 @@ async fn the_tutorials_plugin_proves_in_the_manuals_vite_application_under_a_nod
         .circuit("circles", json!({"factors": 3}))
         .await?
         .key_digest;
-    Application::new(&[])?.run(None, &["manual.mjs", &component, &key.context("no key")?])
+    Application::new(&[])?.run(
+        Some(&node),
+        &["manual.mjs", &component, &key.context("no key")?],
+    )
 }
 
 #[test]

@@ -10,6 +10,12 @@ codes! {
     LENGTH = "proof.length", 422, "the proof has the wrong length",
         "All proofs of a circuit have the same length. Additional bytes at the end are refused.",
         "Send the proof unchanged. The detail names both lengths.";
+    FILE = "proof.file", 422, "the proof file is malformed",
+        "`file` is not JSON in the format aureole-proof/1, or lacks a member that verification needs.",
+        "Send the file as its prover wrote it. The detail names the fault.";
+    EXPECTED_KEY = "proof.expected_key", 422, "the request does not name one expected key",
+        "A proof file cannot choose its own key. The request has neither `circuit` nor `key`, or it has both and the circuit has another key.",
+        "Name the circuit or the key that your application trusts. Never take it from the file.";
     PUBLIC_INPUTS_LENGTH = "public_inputs.length", 422, "the public inputs do not match the circuit",
         "A name is missing or unknown, or has another number of elements than the circuit declares.",
         "GET /api/v1/circuits/{id} lists the names and their numbers of rows.";

@@ -2108,6 +2108,55 @@ pub struct VerifyProofsReply {
     #[prost(message, repeated, tag = "2")]
     pub verdicts: ::prost::alloc::vec::Vec<Verdict>,
 }
+/// It must have `circuit` or `key`, because a file cannot choose its own key.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct VerifyFileRequest {
+    /// The text of the proof file.
+    #[prost(string, tag = "1")]
+    pub file: ::prost::alloc::string::String,
+    /// Id of the circuit that the proof must be for.
+    #[prost(string, optional, tag = "2")]
+    pub circuit: ::core::option::Option<::prost::alloc::string::String>,
+    /// Digest of the verifying key that the proof must be for. A circuit on the node must have this key.
+    #[prost(string, optional, tag = "3")]
+    pub key: ::core::option::Option<::prost::alloc::string::String>,
+    /// The values that some or all of the public inputs must have.
+    #[prost(map = "string, message", tag = "4")]
+    pub public_inputs: ::std::collections::HashMap<
+        ::prost::alloc::string::String,
+        Elements,
+    >,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct FileVerdict {
+    /// Whether the proof is valid for the expected key and public inputs, and the key is not revoked.
+    #[prost(bool, tag = "1")]
+    pub valid: bool,
+    /// Why it is not valid.
+    #[prost(string, optional, tag = "2")]
+    pub reason: ::core::option::Option<::prost::alloc::string::String>,
+    /// The public inputs by name. Empty unless the proof is valid.
+    #[prost(map = "string, message", tag = "3")]
+    pub public_inputs: ::std::collections::HashMap<
+        ::prost::alloc::string::String,
+        Elements,
+    >,
+    /// Id of the expected circuit.
+    #[prost(string, tag = "4")]
+    pub circuit: ::prost::alloc::string::String,
+    /// Digest of its verifying key.
+    #[prost(string, tag = "5")]
+    pub key_digest: ::prost::alloc::string::String,
+    /// Set if that key is revoked.
+    #[prost(message, optional, tag = "6")]
+    pub revoked: ::core::option::Option<Revocation>,
+    /// Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge a valid proof.
+    #[prost(bool, tag = "7")]
+    pub forgeable: bool,
+    /// The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to trust it.
+    #[prost(string, optional, tag = "8")]
+    pub trusted_ceremony: ::core::option::Option<::prost::alloc::string::String>,
+}
 /// Generated client implementations.
 pub mod proofs_client {
     #![allow(
@@ -2234,6 +2283,28 @@ pub mod proofs_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("aureole.v1.Proofs", "VerifyProofs"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Verifies a proof file under the circuit or key that the caller expects.
+        pub async fn verify_file(
+            &mut self,
+            request: impl tonic::IntoRequest<super::VerifyFileRequest>,
+        ) -> std::result::Result<tonic::Response<super::FileVerdict>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Proofs/VerifyFile",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Proofs", "VerifyFile"));
             self.inner.unary(req, path, codec).await
         }
     }

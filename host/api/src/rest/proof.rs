@@ -91,6 +91,78 @@ pub struct Verdict {
     pub trusted_ceremony: Option<String>,
 }
 
+/// A request to verify a proof file. It must have `circuit` or `key`, because a file cannot choose its own key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct VerifyFileRequest {
+    /// The proof file: its text as a string, or its JSON object.
+    pub file: serde_json::Value,
+    /// Id of the circuit that the proof must be for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "schema", schemars(regex(pattern = form::CIRCUIT)))]
+    pub circuit: Option<String>,
+    /// Digest of the verifying key that the proof must be for. A circuit on the node must have this key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "schema", schemars(regex(pattern = form::DIGEST)))]
+    pub key: Option<String>,
+    /// The values that some or all of the public inputs must have.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub public_inputs: PublicInputs,
+}
+
+/// The result of verifying a proof file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[non_exhaustive]
+pub struct FileVerdict {
+    /// Whether the proof is valid for the expected key and public inputs, and the key is not revoked.
+    pub valid: bool,
+    /// Why it is not valid.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// The public inputs by name. Empty unless the proof is valid.
+    pub public_inputs: PublicInputs,
+    /// Id of the expected circuit.
+    pub circuit: String,
+    /// Digest of its verifying key.
+    pub key_digest: String,
+    /// Set if that key is revoked. Then the proof is not valid.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revoked: Option<Revocation>,
+    /// Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge a valid proof.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub forgeable: bool,
+    /// The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to trust it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trusted_ceremony: Option<String>,
+}
+
+// === impl VerifyFileRequest ===
+
+impl VerifyFileRequest {
+    /// Expects the file with this text to prove the circuit with this id.
+    pub fn for_circuit(file: &str, circuit: &str) -> Self {
+        Self {
+            file: file.into(),
+            circuit: Some(circuit.to_owned()),
+            key: None,
+            public_inputs: PublicInputs::new(),
+        }
+    }
+
+    /// Expects the file with this text to have a proof under the key with this digest.
+    pub fn for_key(file: &str, key: &str) -> Self {
+        Self {
+            file: file.into(),
+            circuit: None,
+            key: Some(key.to_owned()),
+            public_inputs: PublicInputs::new(),
+        }
+    }
+}
+
 // === impl Verdict ===
 
 impl Verdict {

@@ -168,6 +168,7 @@ pub(super) fn configure(
     if let Some(listen) = options.listen {
         config.http.listen = listen;
     }
+    config.http.verify = options.http_verify.unwrap_or(config.http.verify);
     config.traces.endpoint = options.traces_endpoint.or(config.traces.endpoint);
     config.metrics.listen = options.metrics_listen.or(config.metrics.listen);
     config.midnight.listen = options.midnight.or(config.midnight.listen);

@@ -25,6 +25,10 @@ const OPENAPI: &str = include_str!("../../../api/openapi.json");
 
 /// Operations that no command asks for.
 const ABSENT: &[(&str, &str)] = &[
+    (
+        "verifyProofFile",
+        "`aureole verify --on-node` reads files and folders itself, and also works with earlier nodes",
+    ),
     ("showKey", "`aureole admin key list` shows the same fields"),
     ("listVersions", "they stand in `aureole plugin list`"),
     (

@@ -118,7 +118,12 @@ def claim(public_inputs: PublicInputs | None, proof: Bytes | str) -> dict[str, A
     # Hex digits are valid base64 too, and would make a good proof invalid.
     elif re.fullmatch(r"(0x)?[0-9a-fA-F]*", proof) or not re.fullmatch(r"[A-Za-z0-9+/]+={0,2}", proof):
         raise TypeError("the proof is text but not base64: give its bytes, or the task's `proof.base64`")
-    return {"public_inputs": _elements(_plain(public_inputs, "/public_inputs", 0)), "proof": proof}
+    return {"public_inputs": elements(public_inputs), "proof": proof}
+
+
+def elements(public_inputs: PublicInputs | None) -> Any:
+    """Public inputs as the routes that verify take them."""
+    return _elements(_plain(public_inputs, "/public_inputs", 0))
 
 
 def _elements(value: Any) -> Any:

@@ -522,6 +522,31 @@ class Failure(Document):
     """The number of rows on which it fails."""
 
 
+class FileVerdict(Document):
+    """The result of verifying a proof file."""
+
+    circuit: str
+    """Id of the expected circuit."""
+    forgeable: bool | None
+    """Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge a valid proof."""
+    key_digest: str
+    """Digest of its verifying key."""
+    public_inputs: dict[str, Elements]
+    """The public inputs by name. Empty unless the proof is valid."""
+    reason: str | None
+    """Why it is not valid."""
+    revoked: Revocation | None
+    """Set if that key is revoked. Then the proof is not valid."""
+    trusted_ceremony: str | None
+    """The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to
+    trust it."""
+    valid: bool
+    """Whether the proof is valid for the expected key and public inputs, and the key is not revoked."""
+
+    def __bool__(self) -> bool:
+        return self.get("valid") is True
+
+
 class Health(Document):
     """Whether the node accepts work, with the checks of what it depends on."""
 
@@ -1248,6 +1273,21 @@ _VerifyBatchRequestRequired = TypedDict("_VerifyBatchRequestRequired", {"circuit
 
 class VerifyBatchRequest(_VerifyBatchRequestRequired, total=False):
     """A request to verify several proofs of one circuit."""
+
+
+_VerifyFileRequestRequired = TypedDict("_VerifyFileRequestRequired", {"file": "Any"}, total=True)
+
+
+class VerifyFileRequest(_VerifyFileRequestRequired, total=False):
+    """A request to verify a proof file. It must have `circuit` or `key`, because a file cannot choose
+    its own key."""
+
+    circuit: str | None
+    """Id of the circuit that the proof must be for."""
+    key: str | None
+    """Digest of the verifying key that the proof must be for. A circuit on the node must have this key."""
+    public_inputs: Mapping[str, Elements] | None
+    """The values that some or all of the public inputs must have."""
 
 
 _VerifyRequestRequired = TypedDict("_VerifyRequestRequired", {"circuit": "str", "proof": "str", "public_inputs": "Mapping[str, Elements]"}, total=True)

@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, future::Future, pin::Pin, time::Duration};
 
 use aureole_client::rest::{
     CheckRequest, CircuitRequest, ComponentSignature, KeyRequest, ProofClaim, Role, Sharing,
-    TaskRequest, TaskState, TenantRequest, Timestamp, VerifyBatchRequest, VerifyRequest,
-    WebhookRequest,
+    TaskRequest, TaskState, TenantRequest, Timestamp, VerifyBatchRequest, VerifyFileRequest,
+    VerifyRequest, WebhookRequest,
 };
 use aureole_client::{Client, EntityTag, Sort, TaskQuery};
 use bytes::Bytes;
@@ -124,6 +124,7 @@ const CALLS: &[(&str, Call)] = calls! {
     "downloadReceipt": |client| client.receipt(TASK);
     "verifyProof": |client| client.verify(&verify());
     "verifyProofs": |client| client.verify_batch(&verify_batch());
+    "verifyProofFile": |client| client.verify_file(&VerifyFileRequest::for_circuit("{}", CIRCUIT));
     "checkpoint": |client| client.log_checkpoint();
     "logKey": |client| client.log_key();
     "tile": |client| client.log_tile("tile/0/000");

@@ -95,7 +95,7 @@ export function claim(publicInputs, proof) {
  * @param {unknown} value
  * @returns {unknown}
  */
-function elements(value) {
+export function elements(value) {
   if (Array.isArray(value)) return value.map(elements);
   if (value?.constructor === Object) {
     return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, elements(each)]));

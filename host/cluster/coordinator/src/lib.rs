@@ -62,5 +62,7 @@ pub use network::RaftService;
 pub use proposer::ProposeError;
 pub use snapshot::SnapshotError;
 pub use start::StartError;
-pub use verify::{CircuitKey, Claim, InputKeys, KeyError, Verdict, Verifier, VerifyError};
+pub use verify::{
+    CircuitKey, Claim, InputKeys, KeyError, SharedVerifier, Verdict, Verifier, VerifyError,
+};
 pub use workers::WorkersService;

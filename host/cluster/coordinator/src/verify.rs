@@ -10,7 +10,7 @@ use async_trait::async_trait;
 use aureole_ledger::{CircuitFacts, Digest, TaskId};
 use thiserror::Error;
 
-pub(crate) use self::shared::SharedVerifier;
+pub use self::shared::SharedVerifier;
 
 /// A proof and its claimed public inputs.
 #[derive(Clone, Debug)]

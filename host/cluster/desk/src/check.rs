@@ -13,11 +13,14 @@ use aureole_store::Secret;
 use aureole_verbs::{Blob, Caller, CheckInput, DrawCircuit, RunPlugin};
 use aureole_worker_engine::{Provers, Sandboxes, SecondPhase, Unsatisfied};
 
-use super::{Desk, Handle, blocking, circuits::usable, permits::Permits, storage};
+use super::{Desk, Handle, blocking, circuits::usable, queue::Queues, storage};
 
 /// Most concurrent checks, including those that wait for a free process. A check takes a tenth of a
 /// second: four keep consoles responsive, and more would delay proofs. One tenant gets at most two.
 const CHECKS_MAX: usize = 4;
+
+/// The estimated time of a check, until the queue has measured some.
+const CHECK_TIME: Duration = Duration::from_millis(100);
 
 /// Timeout of a check, including its wait for a process. Behind a long proof, answering "busy" is
 /// better than holding the connection open.
@@ -31,9 +34,9 @@ const PARAMS_BYTES_MAX: u64 = 1 << 20;
 pub struct Checker {
     sandboxes: Sandboxes,
     provers: Provers,
-    permits: Arc<Permits>,
+    checks: Arc<Queues>,
     /// Separate, so that a page that draws its circuit can still check an input.
-    drawing_permits: Arc<Permits>,
+    drawings: Arc<Queues>,
 }
 
 /// One check, ready to run.
@@ -53,8 +56,8 @@ impl Checker {
         Self {
             sandboxes,
             provers,
-            permits: Permits::new("checks", CHECKS_MAX),
-            drawing_permits: Permits::new("drawings", CHECKS_MAX),
+            checks: Queues::new("checks", CHECKS_MAX),
+            drawings: Queues::new("drawings", CHECKS_MAX),
         }
     }
 
@@ -114,14 +117,16 @@ impl Checker {
     }
 }
 
-/// Runs work if the tenant gets a permit, and waits for it at most [`CHECK_WAIT`].
+/// Queues work that holds so many bytes, and waits for it at most [`CHECK_WAIT`].
 async fn in_time<T: Send + 'static>(
-    permits: &Arc<Permits>,
+    queues: &Queues,
     tenant: &TenantId,
+    bytes: usize,
     advice: &str,
     work: impl Future<Output = T> + Send + 'static,
 ) -> Result<T, Problem> {
-    let result = tokio::time::timeout(CHECK_WAIT, permits.run(tenant, work)).await;
+    let result =
+        tokio::time::timeout(CHECK_WAIT, queues.run(tenant, bytes, CHECK_TIME, work)).await;
     result
         .map_err(|_| Problem::new(codes::node::BUSY, format!("all provers are busy; {advice}")))?
 }
@@ -145,9 +150,10 @@ impl Handle<DrawCircuit> for Desk {
             false => None,
         };
         let checker = self.checker.clone();
+        let bytes = plugin.as_ref().map_or(0, |(_, params)| params.len());
         let work = async move { checker.draw(digest, title, plugin).await };
-        let permits = &self.checker.drawing_permits;
-        let drawn = in_time(permits, &caller.tenant, "try again", work).await?;
+        let queues = &self.checker.drawings;
+        let drawn = in_time(queues, &caller.tenant, bytes, "try again", work).await?;
         drawn.map_err(|error| super::api_problem(&error.to_problem().0))
     }
 }
@@ -182,9 +188,10 @@ impl Handle<CheckInput> for Desk {
             },
         };
         let checker = self.checker.clone();
+        let bytes = job.params.len() + job.input.expose().len();
         let work = async move { checker.run(job).await };
         let advice = "try again, or submit a task, which waits in the queue";
-        match in_time(&self.checker.permits, &caller.tenant, advice, work).await? {
+        match in_time(&self.checker.checks, &caller.tenant, bytes, advice, work).await? {
             Ok(Ok(_)) => Ok(rest::CheckReport {
                 satisfied: true,
                 code: None,
@@ -207,14 +214,15 @@ impl Handle<RunPlugin> for Desk {
         let record = self.plugin_record(caller, &run.plugin)?;
         usable(&record, &run.plugin)?;
         let sandboxes = self.checker.sandboxes.clone();
+        let texts = move || {
+            (
+                run.params.to_string(),
+                Secret::new(run.input.to_string().into_bytes()),
+            )
+        };
+        let (params, input) = blocking(texts).await?;
+        let bytes = params.len() + input.expose().len();
         let work = async move {
-            let texts = move || {
-                (
-                    run.params.to_string(),
-                    Secret::new(run.input.to_string().into_bytes()),
-                )
-            };
-            let (params, input) = blocking(texts).await?;
             let made = sandboxes
                 .witness(&record.component, params.as_bytes(), &input)
                 .await;
@@ -230,7 +238,14 @@ impl Handle<RunPlugin> for Desk {
                 bytes: witness.public_inputs.into(),
             })
         };
-        in_time(&self.checker.permits, &caller.tenant, "try again", work).await?
+        in_time(
+            &self.checker.checks,
+            &caller.tenant,
+            bytes,
+            "try again",
+            work,
+        )
+        .await?
     }
 }
 

@@ -20,11 +20,12 @@ mod ids;
 mod intake;
 mod named_key;
 mod overview;
-mod permits;
 mod plugins;
 pub mod post;
 mod proof_file;
 mod proofs;
+pub mod questions;
+mod queue;
 mod receipts;
 mod rollout;
 mod sealed;
@@ -33,6 +34,7 @@ pub mod signers;
 #[cfg(test)]
 mod single;
 mod spares;
+mod statements;
 mod target;
 mod tasks;
 mod together;
@@ -100,7 +102,8 @@ pub struct Parts {
     pub history: History,
     /// This member's coordinator.
     pub coordinator: Coordinator,
-    verifications: verdicts::Verifications,
+    /// Verifies callers' proofs.
+    pub verifications: verdicts::Verifications,
     checkpoint_signer: CheckpointSigner,
     /// The depot on this member's own disk.
     pub disk: Depot,
@@ -112,6 +115,7 @@ pub struct Parts {
     documents: Documents,
     circuit_parts: proof_file::CircuitParts,
     setups: downloads::Setups,
+    statements: statements::Statements,
     intake: Arc<intake::Intake>,
     /// Sends webhook events. Unset if webhooks are off.
     courier: OnceLock<Courier>,
@@ -189,6 +193,7 @@ impl Desk {
             documents,
             circuit_parts: proof_file::CircuitParts::default(),
             setups: downloads::Setups::default(),
+            statements: statements::Statements::default(),
             intake: Arc::default(),
             courier: OnceLock::new(),
             midnight_params: OnceLock::new(),

@@ -1,79 +1,162 @@
 //! Verifies proofs that callers send, in other child processes than those that verify workers'
 //! proofs.
 //!
-//! Concurrency is limited and shared fairly among tenants (see `permits`). Proofs of one circuit
-//! are verified as a batch.
+//! ```text
+//! request ─▸ its tenant's queue ─▸ a batch of one tenant and circuit ─┬─▸ the child for a few small proofs
+//!                                                                     ├─▸ the child for batches
+//!                                                                     └─▸ the child for large circuits
+//! ```
+//!
+//! A tenant has one batch at the children at a time, so tenants take turns there. Batches never mix tenants, because
+//! invalid proofs make a batch slower.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, Weak};
+use std::time::{Duration, Instant};
 
-use aureole_api::{Problem, rest};
-use aureole_coordinator::{Claim, Verdict, Verifier as _, VerifyError};
-use aureole_ledger::{CircuitFacts, TenantId};
-use aureole_verbs::{Caller, VerifyProofs};
-use aureole_worker_engine::Contract;
+use async_trait::async_trait;
+use aureole_api::{Problem, codes};
+use aureole_coordinator::{CircuitKey, Claim, SharedVerifier, Verdict, Verifier, VerifyError};
+use aureole_ledger::{CircuitFacts, Digest, TenantId};
+use aureole_telemetry::VerifyMeters;
+use aureole_worker_engine::{Contract, Provers};
 
-use super::{
-    Desk, Handle,
-    permits::Permits,
-    proofs::{flat, verdict, wrong_length},
-    storage,
-};
-use crate::verifier::ChildVerifier;
+use crate::questions::Screened;
+use crate::queue::{Queue, Queues, Ticket, lock};
+use crate::storage;
+use crate::verifier::{ChildVerifier, LARGE_K, verdict};
 
-/// Most concurrent verifications for callers, including those that wait for the single child. One
-/// proof takes tens of milliseconds and a full batch about a second. Sixteen finish within the
-/// gateway's timeout; more would only wait and then time out.
-const VERIFICATIONS_MAX: usize = 16;
+/// Most contracts, keys and parameters that are being written at once, including those that wait for the child.
+const FILES_MAX: usize = 16;
 
-/// Verifies callers' proofs. It has its own child process, so these requests never delay the
+/// The estimated time to write one of them.
+const FILE_TIME: Duration = Duration::from_millis(100);
+
+/// The most proofs, and the largest k, for the express child. They hold it for a fraction of a second.
+const EXPRESS_PROOFS_MAX: usize = 4;
+const EXPRESS_K_MAX: u32 = 14;
+
+/// A smaller batch takes much longer for each proof, so it says nothing about the time of a long queue.
+const TIMED_PROOFS_MIN: usize = 16;
+
+/// The batchers that have work, by tenant and circuit.
+type Batchers = BTreeMap<(TenantId, Digest), (Weak<SharedVerifier>, Weak<InTurn>)>;
+
+/// Verifies callers' proofs. It has its own child processes, so these requests never delay the
 /// completion of a task.
 #[derive(Clone, Debug)]
 pub struct Verifications {
     verifier: Arc<ChildVerifier>,
-    permits: Arc<Permits>,
+    /// Lets a lone request pass another tenant's flood.
+    express: Arc<ChildVerifier>,
+    small: Arc<Queues>,
+    large: Arc<Queues>,
+    files: Arc<Queues>,
+    batchers: Arc<Mutex<Batchers>>,
+    meters: VerifyMeters,
+}
+
+/// A request that has room in its tenant's queue.
+#[derive(Debug)]
+pub struct Queued {
+    batcher: Arc<SharedVerifier>,
+    in_turn: Arc<InTurn>,
+    ticket: Ticket,
+    proofs: Vec<Screened>,
+    entered: Instant,
+}
+
+/// Verifies the batches of one tenant and circuit, each in a turn of that tenant.
+#[derive(Debug)]
+struct InTurn {
+    all: Verifications,
+    queue: Arc<Queue>,
+    facts: CircuitFacts,
+    /// When the last batch ended.
+    ended: Mutex<Instant>,
 }
 
 // === impl Verifications ===
 
 impl Verifications {
-    /// `verifier` must not be shared with anything else.
-    pub fn new(verifier: ChildVerifier) -> Self {
+    /// The children must not be shared with anything else. Those of `express` should have a higher priority.
+    pub fn new(verifier: ChildVerifier, express: Provers, meters: VerifyMeters) -> Self {
         Self {
             verifier: Arc::new(verifier),
-            permits: Permits::new("verifications", VERIFICATIONS_MAX),
+            express: Arc::new(ChildVerifier::new(express)),
+            small: Queues::new("proofs", 2),
+            large: Queues::new("proofs of large circuits", 2),
+            files: Queues::new("files", FILES_MAX),
+            batchers: Arc::default(),
+            meters,
         }
     }
 
-    /// Verifies one proof.
-    pub(super) async fn one(
-        &self,
-        tenant: &TenantId,
-        facts: &CircuitFacts,
-        public_inputs: Vec<u8>,
-        proof: Vec<u8>,
-    ) -> Result<Verdict, Problem> {
-        let claim = Claim {
-            public_inputs,
-            proof,
-        };
-        let mut verdicts = self.many(tenant, facts, vec![claim]).await?;
-        verdicts.pop().ok_or_else(|| {
-            let reason = "it returned no verdict".to_owned();
-            storage(&VerifyError { reason }, "the verifier failed")
-        })
+    /// As [`Verifier::expect_key`]. The children's depot must have the circuit's report.
+    pub fn expect_key(&self, facts: &CircuitFacts) {
+        self.verifier.expect_key(facts);
+        self.express.expect_key(facts);
     }
 
-    /// Verifies many proofs of a circuit, each with its public inputs.
-    async fn many(
+    /// Makes a circuit's verifying key, and compares it with the ledger's.
+    ///
+    /// # Errors
+    /// When the key cannot be made here, or is another.
+    pub async fn check_key(&self, facts: &CircuitFacts) -> Result<(), VerifyError> {
+        let made = self.verifier.key(facts.circuit_digest).await?.digest;
+        if made != facts.key_digest {
+            let reason = format!(
+                "it made the key {made}, and the ledger has {}",
+                facts.key_digest
+            );
+            return Err(VerifyError { reason });
+        }
+        Ok(())
+    }
+
+    /// Takes room for a request's proofs.
+    ///
+    /// # Errors
+    /// `node.busy`, if the tenant's queue is full.
+    pub fn enter(
         &self,
         tenant: &TenantId,
         facts: &CircuitFacts,
-        claims: Vec<Claim>,
-    ) -> Result<Vec<Verdict>, Problem> {
-        self.verifier.expect_key(facts);
-        let (verifier, circuit) = (Arc::clone(&self.verifier), facts.circuit_digest);
-        let work = async move { verifier.verify(circuit, &claims).await };
-        self.run(tenant, work).await
+        proofs: Vec<Screened>,
+    ) -> Result<Queued, Problem> {
+        let claims = proofs.iter().flatten();
+        let bytes = claims.map(|it| it.proof.len() + it.public_inputs.len());
+        let queues = if facts.k < LARGE_K {
+            &self.small
+        } else {
+            &self.large
+        };
+        let ticket = queues.enter(tenant, bytes.sum(), estimate(facts, proofs.len()));
+        let ticket = ticket.inspect_err(|_| self.meters.count("refused", proofs.len()))?;
+        let (name, entered) = ((tenant.clone(), facts.circuit_digest), Instant::now());
+        let mut batchers = lock(&self.batchers);
+        let running = batchers
+            .get(&name)
+            .and_then(|it| it.0.upgrade().zip(it.1.upgrade()));
+        let (batcher, in_turn) = running.unwrap_or_else(|| {
+            let in_turn = Arc::new(InTurn {
+                all: self.clone(),
+                queue: Arc::clone(&ticket.queue),
+                facts: *facts,
+                ended: Mutex::new(entered),
+            });
+            let batcher = Arc::new(SharedVerifier::for_callers(in_turn.clone()));
+            batchers.retain(|_, (batcher, _)| batcher.strong_count() > 0);
+            batchers.insert(name, (Arc::downgrade(&batcher), Arc::downgrade(&in_turn)));
+            (batcher, in_turn)
+        });
+        Ok(Queued {
+            batcher,
+            in_turn,
+            ticket,
+            proofs,
+            entered,
+        })
     }
 
     /// Writes the contract that verifies a circuit's proofs.
@@ -112,134 +195,101 @@ impl Verifications {
             .await
     }
 
-    /// Runs the work if the tenant gets a permit.
+    /// Queues the writing of a file.
     async fn run<T: Send + 'static>(
         &self,
         tenant: &TenantId,
         work: impl Future<Output = Result<T, VerifyError>> + Send + 'static,
     ) -> Result<T, Problem> {
-        let done = self.permits.run(tenant, work).await?;
+        let done = self.files.run(tenant, 0, FILE_TIME, work).await?;
         done.map_err(|error| storage(&error, "the verifier failed"))
     }
 }
 
-// === impl Desk ===
+/// The time of so many valid proofs in full batches on a slow core: 1.6 ms each at 3,000 bytes and k = 11.
+fn estimate(facts: &CircuitFacts, proofs: usize) -> Duration {
+    let nanos = 400 * u64::from(facts.proof_bytes) + (200 << facts.k.min(32));
+    Duration::from_nanos(nanos * proofs as u64)
+}
 
-impl Handle<VerifyProofs> for Desk {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        batch: VerifyProofs,
-    ) -> Result<Vec<rest::Verdict>, Problem> {
-        let record = self.circuit_record(caller, &batch.circuit)?;
-        let facts = self.ready_facts(caller, &batch.circuit)?;
-        let view = self.circuit_view(&record).await?;
-        let revoked = self.revocation_of(&facts.key_digest);
-        let expected = facts.proof_bytes as usize;
-        // A proof of the wrong length is invalid, and never reaches the verifier.
-        let mut verdicts = Vec::with_capacity(batch.claims.len());
-        let mut claims = Vec::with_capacity(batch.claims.len());
-        for (index, claim) in batch.claims.into_iter().enumerate() {
-            let with_index = |problem: Problem| {
-                let path = problem.path().unwrap_or_default().to_owned();
-                problem.at(format!("/proofs/{index}{path}"))
+// === impl Queued ===
+
+impl Queued {
+    /// Returns a verdict for each proof, and a time at which all were known. The requests of a batch get the same time.
+    ///
+    /// # Errors
+    /// `node.verifier_failed`.
+    pub async fn verdicts(self) -> Result<(Vec<Verdict>, Instant), Problem> {
+        let (meters, count) = (&self.in_turn.all.meters, self.proofs.len());
+        let (mut claims, mut known) = (Vec::new(), Vec::new());
+        for proof in self.proofs {
+            known.push(proof.map(|claim| claims.push(claim)).err());
+        }
+        let circuit = self.in_turn.facts.circuit_digest;
+        let found = self
+            .batcher
+            .verify_all(circuit, claims, Arc::new(self.ticket));
+        let found = found.await.map_err(|error| {
+            tracing::error!(%circuit, %error, "a caller's proof has no verdict");
+            meters.count("failed", count);
+            let detail = "the verifier failed, which says nothing about the proof; try again";
+            Problem::new(codes::node::VERIFIER_FAILED, detail)
+        })?;
+        let valid = found.iter().filter(|it| **it == Verdict::Valid).count();
+        meters.count("valid", valid);
+        meters.count("invalid", count - valid);
+        meters.waited(self.entered.elapsed());
+        let mut found = found.into_iter();
+        let verdicts = known.into_iter().filter_map(|known| match known {
+            Some(reason) => Some(Verdict::Invalid { reason }),
+            None => found.next(),
+        });
+        let ended = *lock(&self.in_turn.ended);
+        Ok((verdicts.collect(), ended.max(self.entered)))
+    }
+}
+
+// === impl InTurn ===
+
+#[async_trait]
+impl Verifier for InTurn {
+    fn build(&self) -> &str {
+        self.all.verifier.build()
+    }
+
+    async fn key(&self, circuit: Digest) -> Result<CircuitKey, VerifyError> {
+        self.all.verifier.key(circuit).await
+    }
+
+    async fn verify(&self, circuit: Digest, claims: &[Claim]) -> Result<Vec<Verdict>, VerifyError> {
+        let child = match claims.len() <= EXPRESS_PROOFS_MAX && self.facts.k <= EXPRESS_K_MAX {
+            true => &self.all.express,
+            false => &self.all.verifier,
+        };
+        let proofs = Vec::from_iter(claims.iter().map(|it| [&*it.public_inputs, &*it.proof]));
+        loop {
+            let turn = self.queue.turn().await;
+            let begun = Instant::now();
+            let found = child
+                .provers(&circuit)
+                .verify_if_warm(&circuit, &proofs)
+                .await;
+            // The tenant's other circuits must not wait while a key is made.
+            drop(turn);
+            let found = found.map_err(|error| VerifyError {
+                reason: error.to_string(),
+            })?;
+            let Some(found) = found else {
+                child.key(circuit).await?;
+                continue;
             };
-            let flat = flat(&view, &claim.public_inputs).map_err(with_index)?;
-            let found = claim.proof.len();
-            let is_known = found != expected;
-            verdicts.push(is_known.then(|| wrong_length(&view, found, expected, revoked.clone())));
-            if found == expected {
-                claims.push(Claim {
-                    public_inputs: flat,
-                    proof: claim.proof,
-                });
+            if claims.len() >= TIMED_PROOFS_MIN {
+                self.queue
+                    .note_time(estimate(&self.facts, claims.len()), begun.elapsed());
             }
+            self.all.meters.batch(claims.len());
+            *lock(&self.ended) = Instant::now();
+            return Ok(found.verdicts.into_iter().map(verdict).collect());
         }
-        let found = self.verifications.many(&caller.tenant, &facts, claims);
-        let found = found.await?.into_iter();
-        let found = found.map(|found| verdict(&view, found, revoked.clone()));
-        Ok(merged(verdicts, found))
-    }
-}
-
-/// Fills the gaps in `known` with the verifier's verdicts, in order.
-fn merged(
-    known: Vec<Option<rest::Verdict>>,
-    mut found: impl Iterator<Item = rest::Verdict>,
-) -> Vec<rest::Verdict> {
-    let known = known.into_iter();
-    known
-        .filter_map(|known| known.or_else(|| found.next()))
-        .collect()
-}
-
-#[cfg(test)]
-mod tests {
-    //! The concurrency limit, and callers that disconnect.
-    #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-
-    use std::task::{Context, Waker};
-
-    use aureole_api::codes;
-    use aureole_store::Depot;
-    use aureole_worker_engine::{ChildCommand, Provers, ProversConfig};
-    use tokio::sync::oneshot;
-
-    use super::*;
-
-    /// Verifications whose child is never started.
-    fn verifications(folder: &tempfile::TempDir) -> Verifications {
-        let command = ChildCommand::current().unwrap();
-        let config = ProversConfig::new(command, folder.path().to_owned(), 1);
-        let depot = Depot::open(&folder.path().join("depot")).unwrap();
-        let provers = Provers::new(config, Arc::new(depot));
-        Verifications::new(ChildVerifier::new(provers))
-    }
-
-    #[tokio::test]
-    async fn one_verification_more_than_a_tenant_leaves_free_is_busy_and_another_tenants_is_not() {
-        let folder = tempfile::tempdir().unwrap();
-        let verifications = verifications(&folder);
-        let mut running = Vec::new();
-        let (flood, beside) = (TenantId::default(), "beside".parse().unwrap());
-        for _ in 0..VERIFICATIONS_MAX / 2 {
-            let (end, ended) = oneshot::channel::<()>();
-            let (own, work) = (verifications.clone(), async move {
-                drop(ended.await);
-                Ok(())
-            });
-            let mut run = Box::pin(async move { own.run(&TenantId::default(), work).await });
-            let polled = run.as_mut().poll(&mut Context::from_waker(Waker::noop()));
-            assert!(polled.is_pending());
-            running.push((run, end));
-        }
-        let busy = verifications.run(&flood, async { Ok(()) }).await;
-        assert_eq!(busy.unwrap_err().code(), codes::node::BUSY.code);
-        verifications.run(&beside, async { Ok(()) }).await.unwrap();
-        let (run, end) = running.pop().unwrap();
-        drop(end);
-        run.await.unwrap();
-        verifications.run(&flood, async { Ok(()) }).await.unwrap();
-    }
-
-    #[tokio::test]
-    async fn a_caller_who_goes_away_ends_no_verification_and_makes_no_room() {
-        let folder = tempfile::tempdir().unwrap();
-        let verifications = verifications(&folder);
-        let (end, ended) = oneshot::channel::<()>();
-        let (tell, done) = oneshot::channel();
-        let tenant = TenantId::default();
-        let mut run = Box::pin(verifications.run(&tenant, async move {
-            drop(ended.await);
-            tell.send(()).unwrap();
-            Ok(())
-        }));
-        let polled = run.as_mut().poll(&mut Context::from_waker(Waker::noop()));
-        assert!(polled.is_pending());
-        drop(run);
-        let rest = std::iter::from_fn(|| verifications.permits.take(&tenant).ok());
-        assert_eq!(rest.collect::<Vec<_>>().len(), VERIFICATIONS_MAX / 2 - 1);
-        drop(end);
-        done.await.unwrap();
     }
 }

@@ -15,7 +15,7 @@ const PROGRAM: &str = concat!("aureole ", env!("CARGO_PKG_VERSION"));
 const BUILDS_MAX: usize = 4096;
 
 /// From this k on, loading a circuit or verifying a proof over Pasta may hold a process for seconds.
-const LARGE_K: u32 = 18;
+pub(crate) const LARGE_K: u32 = 18;
 
 /// Verifies in child processes of its own.
 #[derive(Debug)]
@@ -53,7 +53,7 @@ impl ChildVerifier {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn provers(&self, circuit: &Digest) -> &Provers {
+    pub(crate) fn provers(&self, circuit: &Digest) -> &Provers {
         match self.large_circuits().contains(circuit) {
             true => &self.large_provers,
             false => &self.provers,
@@ -92,7 +92,7 @@ impl ChildVerifier {
     }
 }
 
-fn verdict(verdict: aureole_prover::Verdict) -> Verdict {
+pub(crate) fn verdict(verdict: aureole_prover::Verdict) -> Verdict {
     match verdict {
         aureole_prover::Verdict::Valid => Verdict::Valid,
         aureole_prover::Verdict::Invalid { reason } => Verdict::Invalid {

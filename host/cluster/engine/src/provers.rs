@@ -9,6 +9,7 @@ mod crates;
 mod session;
 mod shared;
 mod stored;
+mod warm;
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;

@@ -227,6 +227,12 @@ fn work() -> Vec<Row> {
             proofs::verify_batch,
         )
         .rpc("/aureole.v1.Proofs/VerifyProofs"),
+        post(
+            "/api/v1/proofs/verify:file",
+            of::<VerifyFile>(),
+            proofs::verify_file,
+        )
+        .rpc("/aureole.v1.Proofs/VerifyFile"),
     ]
 }
 

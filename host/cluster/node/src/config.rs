@@ -102,6 +102,8 @@ pub struct Http {
     /// How long a connection may be idle between two requests, in milliseconds. It must exceed the
     /// proxy's idle timeout, or the proxy sometimes answers 502.
     pub idle_ms: u64,
+    /// Whether this gateway verifies its callers' proofs. Otherwise the leader does.
+    pub verify: bool,
 }
 
 /// Proving.
@@ -270,6 +272,7 @@ impl Default for Http {
             trusted_proxies: Vec::new(),
             origins: Vec::new(),
             idle_ms: 75_000,
+            verify: false,
         }
     }
 }

@@ -9,6 +9,7 @@ mod midnight;
 mod params;
 mod runtimes;
 mod settings;
+mod verifying;
 mod worker;
 
 use std::io;
@@ -178,8 +179,8 @@ impl Node {
         sources.disk_hangs = Arc::clone(&disk_hangs);
         let mut member = match config.is(NodeRole::Coordinator) {
             true => {
-                let (counted, cache) = (meters.leader(), cache.clone());
-                Some(Member::start(&config, &transport, cache, counted, &disk_hangs, &stop).await?)
+                let cache = cache.clone();
+                Some(Member::start(&config, &transport, cache, &meters, &disk_hangs, &stop).await?)
             }
             false => None,
         };
@@ -202,11 +203,14 @@ impl Node {
         let blobs = match (&member, &sources.worker) {
             (Some(member), _) => Some(member.blobs().clone()),
             (None, Some(worker)) => worker.blobs.clone().map(|remote| -> SharedBlobs { remote }),
-            // A process that is only a gateway neither proves nor verifies.
+            // A process that is only a gateway makes parameters when it needs them.
             (None, None) => None,
         };
         let gateway_stop = CancellationToken::new();
-        let relay = relay(&config, local, transport, cache.clone(), auth_cache);
+        let verifier = verifying::of_gateway(&config, local.as_ref(), meters.verify())?;
+        let mut relay = relay(&config, local, transport, cache.clone(), auth_cache);
+        relay.verifier = verifier;
+        let relay = Arc::new(relay);
         if let (Some(member), false) = (&member, config.unsafe_setup) {
             let sharing = ceremony::Sharing {
                 coordinator: member.coordinator().clone(),
@@ -397,15 +401,15 @@ fn relay(
     transport: Transport,
     cache: Option<Cache>,
     auth_cache: AuthCache,
-) -> Arc<Relay> {
+) -> Relay {
     let hot = TaskCache::new(cache);
-    Arc::new(match local {
+    match local {
         Some(local) => Relay::with_coordinator(local, transport, hot, auth_cache),
         None => {
             let known = config.cluster.coordinators.clone();
             Relay::standalone(known, transport, hot, auth_cache)
         }
-    })
+    }
 }
 
 /// Serves the API, and Midnight's wallets as one tenant, until `stop` is cancelled.

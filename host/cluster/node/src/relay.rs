@@ -15,6 +15,7 @@
 //! even if the network fails: see `retries`.
 
 mod auth_cache;
+mod circuit_files;
 mod probe;
 mod remote;
 mod retries;
@@ -23,6 +24,7 @@ mod service;
 mod tests;
 mod tokens;
 mod unknown_keys;
+mod verifying;
 
 use std::any::Any;
 use std::fmt;
@@ -37,8 +39,10 @@ use aureole_gateway::Platform;
 use aureole_verbs::{Asker, Caller, Gateway, KeyHash, Perform, Verb};
 
 pub(crate) use auth_cache::AuthCache;
+pub(crate) use circuit_files::CircuitFiles;
 pub(crate) use service::DeskService;
 pub(crate) use tokens::{Grants, TenantRule, Tokens};
+pub(crate) use verifying::GatewayVerifier;
 
 use self::probe::LeaderProbe;
 use self::remote::Remote;
@@ -76,6 +80,8 @@ pub(crate) struct Relay {
     auth_cache: AuthCache,
     /// The first-party plugins that this process has yet to register.
     pub(crate) first_party: Pending,
+    /// Set if this process verifies its callers' proofs.
+    pub(crate) verifier: Option<GatewayVerifier>,
 }
 
 // === impl Relay ===
@@ -96,6 +102,7 @@ impl Relay {
             task_cache,
             auth_cache,
             first_party: Pending::default(),
+            verifier: None,
         }
     }
 
@@ -114,6 +121,7 @@ impl Relay {
             task_cache,
             auth_cache,
             first_party: Pending::default(),
+            verifier: None,
         }
     }
 
@@ -251,6 +259,11 @@ where
             && let Some(answer) = self.task_cache.answer(caller, &verb).await
         {
             return Ok(answer);
+        }
+        if let Some(verifying) = self.verify_here(caller, &verb)
+            && let Some(Ok(answer)) = verifying.await?.map(|it| it.downcast())
+        {
+            return Ok(*answer);
         }
         let answer = match self.first_party.count() {
             0 => self.at_leader(caller, verb).await?,

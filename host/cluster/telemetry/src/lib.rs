@@ -23,5 +23,5 @@ mod sheet;
 pub use context::{TRACEPARENT, adopt, is_on, past, traceparent};
 pub use error::MeterError;
 pub use install::{InstallError, Installed, LogOptions, TraceOptions, install};
-pub use meters::{Ended, HttpMeters, LeaderMeters, Meters, TEXT, WorkerMeters};
+pub use meters::{Ended, HttpMeters, LeaderMeters, Meters, TEXT, VerifyMeters, WorkerMeters};
 pub use sheet::{Kind, Sheet};

@@ -16,6 +16,9 @@ pub const EXPORT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Seconds of an HTTP request: from what memory answers to the longest wait that is granted (60 s).
 pub const REQUEST_BUCKETS: [f64; 9] = [0.005, 0.025, 0.1, 0.25, 0.5, 1.0, 5.0, 30.0, 60.0];
 
+/// Proofs of a batch, up to the largest that callers get.
+pub const BATCH_BUCKETS: [f64; 6] = [1.0, 4.0, 16.0, 32.0, 64.0, 128.0];
+
 /// Seconds of a stage or a task: a witness of the smallest circuit takes a millisecond, a proof of the
 /// largest some ten minutes.
 pub const STAGE_BUCKETS: [f64; 14] = [

@@ -3,6 +3,7 @@
 
 mod http;
 mod leader;
+mod verify;
 mod words;
 mod worker;
 
@@ -13,6 +14,7 @@ use prometheus::{
 
 pub use self::http::HttpMeters;
 pub use self::leader::LeaderMeters;
+pub use self::verify::VerifyMeters;
 pub use self::worker::{Ended, WorkerMeters};
 use crate::limits::PAGE_BYTES_MAX;
 use crate::{MeterError, Sheet};
@@ -26,6 +28,7 @@ pub struct Meters {
     registry: Registry,
     http: HttpMeters,
     leader: LeaderMeters,
+    verify: VerifyMeters,
     worker: WorkerMeters,
 }
 
@@ -41,6 +44,7 @@ impl Meters {
         Ok(Self {
             http: HttpMeters::new(&registry)?,
             leader: LeaderMeters::new(&registry)?,
+            verify: VerifyMeters::new(&registry)?,
             worker: WorkerMeters::new(&registry)?,
             registry,
         })
@@ -56,6 +60,12 @@ impl Meters {
     #[must_use]
     pub fn leader(&self) -> LeaderMeters {
         self.leader.clone()
+    }
+
+    /// Those of callers' proofs.
+    #[must_use]
+    pub fn verify(&self) -> VerifyMeters {
+        self.verify.clone()
     }
 
     /// The worker's.

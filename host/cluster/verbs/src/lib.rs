@@ -39,7 +39,10 @@ pub use keys::{
     GetCircuitKey, GetVerifyingKey, ListVerifyingKeys, PublishVerifyingKey, RevokeVerifyingKey,
 };
 pub use plugins::{GetPlugin, ListPlugins, ListVersions, PutPlugin, RetirePlugin, SharePlugin};
-pub use proofs::{Claim, GetProofFile, GetReceipt, ReadLog, VerifyProof, VerifyProofs};
+pub use proofs::{
+    Claim, Expected, GetProofFile, GetReceipt, GetStatement, ReadLog, Statement, StatementField,
+    VerifyFile, VerifyProof, VerifyProofs,
+};
 pub use rollout::{
     ConfigurePlugin, GetPluginSettings, KeepCircuit, ListCeremonies, PreflightPlugin,
 };
@@ -217,6 +220,8 @@ verbs! {
         GetProofFile,
         VerifyProof,
         VerifyProofs,
+        VerifyFile,
+        GetStatement,
         GetReceipt,
         ReadLog,
         ListVerifyingKeys,

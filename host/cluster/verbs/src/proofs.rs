@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use aureole_api::rest::Verdict;
-use aureole_ledger::{CircuitId, TaskId};
+use aureole_api::rest::{FileVerdict, PublicInput, Revocation, Verdict};
+use aureole_ledger::{CircuitFacts, CircuitId, Digest, TaskId};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -27,6 +27,74 @@ pub struct VerifyProofs {
     pub circuit: CircuitId,
     /// At most [`BATCH_PROOFS_MAX`](aureole_api::rest::BATCH_PROOFS_MAX).
     pub claims: Vec<Claim>,
+}
+
+/// Verifies the proof of a proof file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VerifyFile {
+    /// The circuit or key that the caller has named.
+    pub expected: Expected,
+    /// The key, if the caller has named one.
+    pub expected_key: Option<Digest>,
+    /// The public inputs that the caller has named, as in a [`Claim`].
+    #[serde(with = "elements")]
+    pub expected_inputs: BTreeMap<String, Vec<[u8; 32]>>,
+    /// The key that the file names. It is only compared with the expected one.
+    pub file_key: Digest,
+    /// The number of inputs that the file names.
+    pub file_inputs: Option<u32>,
+    /// The file's proof and public inputs.
+    pub claim: Claim,
+}
+
+/// How a caller names the circuit that a proof must be for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Expected {
+    /// By its id.
+    Circuit(CircuitId),
+    /// By its verifying key. This means a circuit for a single input.
+    Key(Digest),
+}
+
+/// Returns what a gateway needs for a verdict. The answer also confirms the caller's access.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GetStatement {
+    /// The circuit.
+    pub expected: Expected,
+}
+
+/// A ready circuit as a verifier sees it: its key, and the form of its public inputs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Statement {
+    /// The circuit.
+    pub circuit: CircuitId,
+    /// Its digests and sizes.
+    pub facts: CircuitFacts,
+    /// The field of its public inputs.
+    pub field: StatementField,
+    /// Its public inputs, in order.
+    pub public_inputs: Vec<PublicInput>,
+    /// The number of inputs, if it proves them together.
+    pub inputs: Option<u32>,
+    /// The ceremony that it names.
+    pub ceremony: Option<String>,
+    /// Whether its key was made with the parameters of `--unsafe-setup`.
+    pub forgeable: bool,
+    /// Set if its key is revoked.
+    pub revoked: Option<Revocation>,
+}
+
+/// The field of a circuit, by its curves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum StatementField {
+    /// For the inner product argument.
+    Pasta,
+    /// For Ethereum.
+    Bn254,
+    /// For Midnight.
+    Bls12381,
 }
 
 /// A proof and its claimed public inputs.
@@ -94,6 +162,19 @@ impl Verb for VerifyProofs {
     const NAME: &'static str = "verify_batch";
     const ROLES: Roles = READERS;
     const TAKES: Duration = LONG;
+}
+
+impl Verb for VerifyFile {
+    type Answer = FileVerdict;
+    const NAME: &'static str = "verify_file";
+    const ROLES: Roles = READERS;
+    const TAKES: Duration = LONG;
+}
+
+impl Verb for GetStatement {
+    type Answer = Statement;
+    const NAME: &'static str = "statement";
+    const ROLES: Roles = READERS;
 }
 
 impl Verb for GetReceipt {

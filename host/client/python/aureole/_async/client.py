@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, TypedDict
 
 from .. import types
 from .._document import Document, document
-from .._encode import Bytes, PublicInputs, Reference, claim, given, identifier, plugin_path, segment
+from .._encode import Bytes, PublicInputs, Reference, claim, elements, given, identifier, plugin_path, segment
 from ..errors import AureoleError, BadResponse, TaskFailed, TaskUnfinished
 from .requests import FINAL, POLL_MIN, AsyncRequests, Following
 from .transport import read_file, sleep
@@ -352,6 +352,26 @@ class AsyncAureole(AsyncRequests):
         body = {"circuit": identifier(circuit), "proofs": [claim(*pair) for pair in proofs]}
         path = "/proofs/verify:batch"
         return await self._json(types.VerifyBatchReport, "POST", path, body=body, patience=WORK_MAX)
+
+    async def verify_file(
+        self,
+        file: Bytes | str | Mapping[str, Any],
+        *,
+        circuit: Reference | None = None,
+        key: str | None = None,
+        public_inputs: PublicInputs | None = None,
+    ) -> types.FileVerdict:
+        """Verifies a proof file, given as its bytes, its text or its parsed JSON. Name the `circuit` that you
+        expect, or the digest of its `key`. `public_inputs` are values that the proof must have. The verdict
+        is true only if the proof is valid, and then has all `public_inputs`."""
+        body = given(
+            file=file if isinstance(file, (str, Mapping)) else bytes(file).decode(errors="replace"),
+            circuit=None if circuit is None else identifier(circuit),
+            key=key,
+            public_inputs=elements(public_inputs or {}),
+        )
+        path = "/proofs/verify:file"
+        return await self._json(types.FileVerdict, "POST", path, body=body, patience=WORK_MAX)
 
     # Receipts. `aureole receipts` and other readers of C2SP logs can check these answers.
 

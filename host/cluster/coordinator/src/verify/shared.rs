@@ -3,7 +3,10 @@
 //! If no verification of the circuit is running, a proof is verified at once. Proofs that arrive
 //! meanwhile share the next verification: 64 proofs together cost a tenth of 64 single ones.
 //! A caller may also let its proof wait for others: see `workers/parked.rs`.
+//!
+//! The coordinator has one for workers' results, and the desk has one for each queue of the API's callers.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::slice;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -19,14 +22,26 @@ use crate::limits::{
     VERIFY_BATCH_BYTES_MAX, VERIFY_BATCH_ENOUGH, VERIFY_BATCH_MAX, VERIFY_BATCH_PATIENCE,
 };
 
+/// Most proofs in a batch of the API's callers. Other tenants' batches wait for it.
+const CALLERS_BATCH_MAX: usize = 128;
+
+/// So many proofs of the API's callers wait for no others.
+const CALLERS_ENOUGH: usize = 64;
+
+/// The longest wait for the callers of the last batch to send their next proofs.
+const LINGER_MAX: Duration = Duration::from_millis(30);
+
 type Answer = Result<Verdict, VerifyError>;
 
 /// Wraps the verifier so that each circuit has at most one call running.
 #[derive(Debug)]
-pub(crate) struct SharedVerifier {
+pub struct SharedVerifier {
     verifier: Arc<dyn Verifier>,
     /// The timeout for a batch of several proofs.
     patience: Duration,
+    batch_max: usize,
+    /// See [`SharedVerifier::linger`].
+    linger_max: Duration,
     /// Proofs that wait. A circuit has an entry as long as a verification runs for it.
     circuits: Mutex<BTreeMap<Digest, Vec<Waiting>>>,
     /// Wakes the verifications that wait for more proofs.
@@ -41,7 +56,9 @@ struct Waiting {
     /// When it stops waiting for more proofs.
     due: Instant,
     /// Dropped when its verification begins.
-    _queued: oneshot::Sender<()>,
+    _queued: Option<oneshot::Sender<()>>,
+    /// Dropped when its verification ends, even if its caller has left before.
+    held: Option<Arc<dyn Any + Send + Sync>>,
     /// The trace of its completion.
     span: Span,
 }
@@ -53,8 +70,20 @@ impl SharedVerifier {
         Self {
             verifier,
             patience: VERIFY_BATCH_PATIENCE,
+            batch_max: VERIFY_BATCH_MAX,
+            linger_max: Duration::ZERO,
             circuits: Mutex::default(),
             arrived: Notify::new(),
+        }
+    }
+
+    /// Batches the proofs of the API's callers. The verifier must have timeouts of its own.
+    pub fn for_callers(verifier: Arc<dyn Verifier>) -> Self {
+        Self {
+            patience: Duration::MAX,
+            batch_max: CALLERS_BATCH_MAX,
+            linger_max: LINGER_MAX,
+            ..Self::new(verifier)
         }
     }
 
@@ -94,29 +123,57 @@ impl SharedVerifier {
             claim,
             answer,
             due: start + wait,
-            _queued: queued,
+            _queued: Some(queued),
+            held: None,
             span: Span::current(),
         };
-        if self.add(circuit, waiting) {
+        self.add(circuit, vec![waiting]);
+        let _ = begun.await;
+        let waited = start.elapsed().min(wait);
+        (received(answered).await, waited)
+    }
+
+    /// Returns the verdicts on a request's proofs. `held` is kept for as long as one of them is in memory.
+    ///
+    /// # Errors
+    /// When the verifier fails on one of these proofs alone.
+    pub async fn verify_all(
+        self: &Arc<Self>,
+        circuit: Digest,
+        claims: Vec<Claim>,
+        held: Arc<dyn Any + Send + Sync>,
+    ) -> Result<Vec<Verdict>, VerifyError> {
+        let (mut waiting, mut answers) = (Vec::new(), Vec::new());
+        for claim in claims {
+            let (answer, answered) = oneshot::channel();
+            answers.push(answered);
+            waiting.push(Waiting {
+                claim,
+                answer,
+                due: Instant::now(),
+                _queued: None,
+                held: Some(Arc::clone(&held)),
+                span: Span::current(),
+            });
+        }
+        self.add(circuit, waiting);
+        let mut verdicts = Vec::with_capacity(answers.len());
+        for answered in answers {
+            verdicts.push(received(answered).await?);
+        }
+        Ok(verdicts)
+    }
+
+    /// Adds proofs to those that wait, and starts their verification unless one runs.
+    fn add(self: &Arc<Self>, circuit: Digest, waiting: Vec<Waiting>) {
+        let mut circuits = self.lock();
+        let is_first = !circuits.contains_key(&circuit);
+        circuits.entry(circuit).or_default().extend(waiting);
+        drop(circuits);
+        if is_first {
             tokio::spawn(Arc::clone(self).run(circuit));
         }
         self.arrived.notify_waiters();
-        let _ = begun.await;
-        let waited = start.elapsed().min(wait);
-        let answer = answered.await.unwrap_or_else(|_| {
-            Err(VerifyError {
-                reason: "the verification ended without a verdict".to_owned(),
-            })
-        });
-        (answer, waited)
-    }
-
-    /// Adds a proof to those that wait. Returns whether it is the first: then no verification runs yet.
-    fn add(&self, circuit: Digest, waiting: Waiting) -> bool {
-        let mut circuits = self.lock();
-        let is_first = !circuits.contains_key(&circuit);
-        circuits.entry(circuit).or_default().push(waiting);
-        is_first
     }
 
     /// Verifies a circuit's proofs until none waits.
@@ -126,10 +183,30 @@ impl SharedVerifier {
             let span = batch
                 .first()
                 .map_or_else(Span::none, |first| first.span.clone());
-            let judged = judge(Arc::clone(&self.verifier), self.patience, circuit, batch);
+            let begun = Instant::now();
+            let judged = Arc::clone(&self).judge(circuit, batch);
             // In a task of its own, so that a panic fails these proofs and not the next ones.
-            let _ = tokio::spawn(judged.instrument(span)).await;
+            if let Ok(callers @ 2..) = tokio::spawn(judged.instrument(span)).await {
+                self.linger(&circuit, callers, begun.elapsed() / 2).await;
+            }
         }
+    }
+
+    /// Waits briefly until so many proofs wait again. A busy caller sends its next proof as soon as it has a verdict.
+    /// Without this wait, such callers would take turns in two batches of half the size.
+    async fn linger(&self, circuit: &Digest, proofs: usize, longest: Duration) {
+        let until = Instant::now() + longest.min(self.linger_max);
+        while Instant::now() < until {
+            let arrived = self.arrived.notified();
+            if self.count(circuit) >= proofs.min(CALLERS_ENOUGH) {
+                return;
+            }
+            let _ = timeout_at(until, arrived).await;
+        }
+    }
+
+    fn count(&self, circuit: &Digest) -> usize {
+        self.lock().get(circuit).map_or(0, Vec::len)
     }
 
     /// Takes the next batch once a proof is due, or enough proofs wait.
@@ -148,8 +225,8 @@ impl SharedVerifier {
         }
     }
 
-    /// Takes the next batch, oldest first. Proofs of disconnected workers are dropped, because
-    /// these workers send them again.
+    /// Takes the next batch, oldest first. Proofs of disconnected workers and callers are dropped, because
+    /// these send them again.
     fn next(&self, circuit: &Digest) -> Option<Vec<Waiting>> {
         let mut circuits = self.lock();
         let waiting = circuits.get_mut(circuit)?;
@@ -159,7 +236,7 @@ impl SharedVerifier {
             return None;
         }
         let mut bytes = 0;
-        let fitting = waiting.iter().take(VERIFY_BATCH_MAX).take_while(|next| {
+        let fitting = waiting.iter().take(self.batch_max).take_while(|next| {
             bytes += next.claim.public_inputs.len() + next.claim.proof.len();
             bytes <= VERIFY_BATCH_BYTES_MAX
         });
@@ -171,43 +248,53 @@ impl SharedVerifier {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<Digest, Vec<Waiting>>> {
         self.circuits.lock().unwrap_or_else(PoisonError::into_inner)
     }
+
+    /// Gives each proof of a batch its verdict. Returns how many proofs, its own included, waited just before that.
+    ///
+    /// If the batch fails, its proofs are verified one by one. One of them may have crashed or stalled
+    /// the verifier, and that must not cost the others an attempt.
+    async fn judge(self: Arc<Self>, circuit: Digest, batch: Vec<Waiting>) -> usize {
+        let batch = batch.into_iter();
+        let (claims, (answers, _held)): (Vec<_>, (Vec<_>, Vec<_>)) =
+            batch.map(|it| (it.claim, (it.answer, it.held))).unzip();
+        if claims.len() > 1 {
+            let together = timeout(self.patience, self.verifier.verify(circuit, &claims)).await;
+            match together {
+                Ok(Ok(verdicts)) if verdicts.len() == claims.len() => {
+                    let waited = claims.len() + self.count(&circuit);
+                    for (answer, verdict) in answers.into_iter().zip(verdicts) {
+                        let _ = answer.send(Ok(verdict));
+                    }
+                    return waited;
+                }
+                failed => tracing::warn!(%circuit, proofs = claims.len(), ?failed,
+                    "verifying a batch of proofs failed; verifying each alone"),
+            }
+        }
+        let mut waited = 0;
+        for (claim, answer) in claims.iter().zip(answers) {
+            if answer.is_closed() {
+                continue;
+            }
+            let verdicts = self.verifier.verify(circuit, slice::from_ref(claim)).await;
+            let verdict = verdicts.and_then(|mut verdicts| {
+                verdicts.pop().ok_or_else(|| VerifyError {
+                    reason: "it returned no verdict".to_owned(),
+                })
+            });
+            waited = 1 + self.count(&circuit);
+            let _ = answer.send(verdict);
+        }
+        waited
+    }
 }
 
-/// Gives each proof of a batch its verdict.
-///
-/// If the batch fails, its proofs are verified one by one. One of them may have crashed or stalled
-/// the verifier, and that must not cost the others an attempt.
-async fn judge(
-    verifier: Arc<dyn Verifier>,
-    patience: Duration,
-    circuit: Digest,
-    batch: Vec<Waiting>,
-) {
-    let batch = batch.into_iter();
-    let (claims, answers): (Vec<_>, Vec<_>) =
-        batch.map(|waiting| (waiting.claim, waiting.answer)).unzip();
-    if claims.len() > 1 {
-        let together = timeout(patience, verifier.verify(circuit, &claims)).await;
-        match together {
-            Ok(Ok(verdicts)) if verdicts.len() == claims.len() => {
-                for (answer, verdict) in answers.into_iter().zip(verdicts) {
-                    let _ = answer.send(Ok(verdict));
-                }
-                return;
-            }
-            failed => tracing::warn!(%circuit, proofs = claims.len(), ?failed,
-                "verifying a batch of proofs failed; verifying each alone"),
-        }
-    }
-    for (claim, answer) in claims.iter().zip(answers) {
-        let verdicts = verifier.verify(circuit, slice::from_ref(claim)).await;
-        let verdict = verdicts.and_then(|mut verdicts| {
-            verdicts.pop().ok_or_else(|| VerifyError {
-                reason: "it returned no verdict".to_owned(),
-            })
-        });
-        let _ = answer.send(verdict);
-    }
+async fn received(answered: oneshot::Receiver<Answer>) -> Answer {
+    answered.await.unwrap_or_else(|_| {
+        Err(VerifyError {
+            reason: "the verification ended without a verdict".to_owned(),
+        })
+    })
 }
 
 #[cfg(test)]

@@ -1,8 +1,11 @@
 //! OpenAPI operations for verifying proofs.
 
 use aureole_api::{
-    codes::{node, proof, request},
-    rest::{Verdict, VerifyBatchReport, VerifyBatchRequest, VerifyRequest},
+    codes::{node, proof, request, verifying_key},
+    rest::{
+        FileVerdict, Verdict, VerifyBatchReport, VerifyBatchRequest, VerifyFileRequest,
+        VerifyRequest,
+    },
 };
 use axum::http::Method;
 use serde_json::json;
@@ -46,11 +49,28 @@ pub(super) fn operations() -> Vec<Operation> {
     )
     .says(
         "Verifies many proofs of one circuit",
-        "This is faster than one by one: a single multi-exponentiation confirms a batch of valid \
-         proofs. If it fails, each proof is verified separately, so every item has its own \
-         verdict.",
+        "Each proof gets its own verdict, whatever the others are. The node also batches single requests \
+         that arrive together.",
     )
     .takes::<VerifyBatchRequest>("The circuit, and each proof with its public inputs.")
     .answers::<VerifyBatchReport>(200, &[], "The verdicts, in the order given.");
-    vec![refused(one), refused(many).refuses([request::BATCH])]
+    let file = Operation::new(TAG, "verifyProofFile", Method::POST, "/api/v1/proofs/verify:file")
+        .says(
+            "Verifies a proof file",
+            "Verifies the file's proof under the circuit or key that the request names, and returns its \
+             public inputs. A proof for another key or other public inputs gives 200 with `valid: false`.",
+        )
+        .takes::<VerifyFileRequest>("The file, and what the caller expects of it.")
+        .answers::<FileVerdict>(200, &[], "The verdict.");
+    let of_files = [
+        proof::FILE,
+        proof::EXPECTED_KEY,
+        verifying_key::UNKNOWN,
+        node::UPGRADING,
+    ];
+    vec![
+        refused(one),
+        refused(many).refuses([request::BATCH]),
+        refused(file).refuses(of_files),
+    ]
 }

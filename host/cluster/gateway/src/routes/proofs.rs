@@ -1,11 +1,16 @@
-//! Verifies one proof or a batch, and serves a task's proof file.
+//! Verifies one proof, a batch or a proof file, and serves a task's proof file.
+
+mod sent_file;
 
 use std::collections::BTreeMap;
 
 use aureole_api::{
     Problem,
     codes::{proof, request},
-    rest::{BATCH_PROOFS_MAX, PublicInputs, VerifyBatchReport, VerifyBatchRequest, VerifyRequest},
+    rest::{
+        BATCH_PROOFS_MAX, PublicInputs, VerifyBatchReport, VerifyBatchRequest, VerifyFileRequest,
+        VerifyRequest,
+    },
 };
 use aureole_ir::{NotationError, parse_element};
 use aureole_ledger::CircuitId;
@@ -51,6 +56,15 @@ pub(super) async fn verify(
     request: Request,
 ) -> Answer {
     let body = read_json(&shared, request).await?;
+    if body
+        .value
+        .get("format")
+        .or(body.value.get("file"))
+        .is_some()
+    {
+        let detail = "send a proof file to POST /api/v1/proofs/verify:file as `file`, with the `circuit` or `key` that you expect";
+        return Err(Problem::new(aureole_api::codes::json::UNKNOWN_FIELD, detail).into());
+    }
     let asked: VerifyRequest = json::typed(body.value)?;
     Ok(Json(shared.perform(&caller, parse(&asked)?).await?).into_response())
 }
@@ -68,6 +82,20 @@ pub(super) async fn verify_batch(
     let verdicts = shared.perform(&caller, batch).await?;
     let valid = verdicts.iter().all(|verdict| verdict.valid);
     Ok(Json(VerifyBatchReport { valid, verdicts }).into_response())
+}
+
+/// Verifies a proof file under the circuit or key that the caller expects.
+pub(super) async fn verify_file(
+    State(shared): State<Shared>,
+    caller: Caller,
+    _: StrictQuery<NoParameters>,
+    request: Request,
+) -> Answer {
+    let body = read_json(&shared, request).await?;
+    let asked: VerifyFileRequest = json::typed(body.value)?;
+    let length = asked.file.as_str().map_or(usize::MAX, str::len);
+    let verb = json::anywhere(length, move || sent_file::parse(asked)).await?;
+    Ok(Json(shared.perform(&caller, verb).await?).into_response())
 }
 
 fn parse_batch(asked: &VerifyBatchRequest) -> Result<VerifyProofs, Problem> {

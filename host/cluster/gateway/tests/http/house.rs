@@ -9,9 +9,9 @@ use aureole_client::{
         AuditTrail, Bill, BillLine, Cell, CeremonyList, CheckReport, Circuit, CircuitKey,
         CircuitState, ClusterMember, ClusterStanding, Contract, ContractCost, Delivery,
         DeliveryList, DeliveryState, Drawing, Elements, Estimate, EventKind, Explanation, Failure,
-        Health, Key, KeyList, LogProof, Me, NamedRegions, NewKey, Overview, Plugin, PluginList,
-        PluginRef, PluginSettings, PluginState, ProofRecord, Quotas, Revocation, Role, Task,
-        TaskCounts, TaskKind, TaskPage, TaskState, Tenant, TenantList, TenantLoad, Timestamp,
+        FileVerdict, Health, Key, KeyList, LogProof, Me, NamedRegions, NewKey, Overview, Plugin,
+        PluginList, PluginRef, PluginSettings, PluginState, ProofRecord, Quotas, Revocation, Role,
+        Task, TaskCounts, TaskKind, TaskPage, TaskState, Tenant, TenantList, TenantLoad, Timestamp,
         Usage, Verdict, VerifyingKey, VerifyingKeyList, VerifyingKeyState, VerifyingKeyVersion,
         Wait, Webhook, WebhookList, WebhookTest, WorkerInfo, WorkerList,
     },
@@ -901,6 +901,22 @@ impl Perform<VerifyProof> for FakePlatform {
             forgeable: false,
             trusted_ceremony: None,
         })
+    }
+}
+
+#[async_trait]
+impl Perform<VerifyFile> for FakePlatform {
+    async fn perform(&self, _: &Caller, file: VerifyFile) -> Result<FileVerdict, Problem> {
+        let mut verdict = FileVerdict::default();
+        verdict.valid = file.claim.proof == PROOF;
+        Ok(verdict)
+    }
+}
+
+#[async_trait]
+impl Perform<GetStatement> for FakePlatform {
+    async fn perform(&self, _: &Caller, _: GetStatement) -> Result<Statement, Problem> {
+        unreachable!("only a node's relay sends this verb")
     }
 }
 

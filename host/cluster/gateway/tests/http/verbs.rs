@@ -61,6 +61,7 @@ pub(crate) const METHODS: &[(&str, &str)] = &[
     ("watchTask", "aureole.v1.Tasks/WatchTask"),
     ("verifyProof", "aureole.v1.Proofs/VerifyProof"),
     ("verifyProofs", "aureole.v1.Proofs/VerifyProofs"),
+    ("verifyProofFile", "aureole.v1.Proofs/VerifyFile"),
     ("downloadReceipt", "aureole.v1.Receipts/GetReceipt"),
     ("checkpoint", "aureole.v1.Receipts/GetCheckpoint"),
     ("logKey", "aureole.v1.Receipts/GetLogKey"),

@@ -16,7 +16,7 @@ use aureole_coordinator::receipts::{
 use aureole_coordinator::{Coordinator, SystemClock};
 use aureole_receipts::SignerKey;
 use aureole_store::{ArchivePlace, Cache, Depot, DepotConfig, InputVault, SharedBlobs};
-use aureole_telemetry::LeaderMeters;
+use aureole_telemetry::Meters;
 use aureole_webhooks::{Courier, Sender, SystemResolver};
 use aureole_worker_engine::{Provers, ProversConfig, Sandboxes};
 use tokio::net::TcpListener;
@@ -50,10 +50,6 @@ use crate::verifier::ChildVerifier;
 /// The default id of a single coordinator.
 const SINGLE_ID: u64 = 1;
 
-/// The child that verifies for API callers gets the usual key cache divided by this. Callers rarely
-/// use many circuits, and rebuilding a verifying key takes about as long as a proof.
-const CALLER_CACHE_DIVISOR: u64 = 4;
-
 /// A running coordinator.
 #[derive(Debug)]
 pub(super) struct Member {
@@ -82,7 +78,7 @@ impl Member {
         config: &Config,
         transport: &Transport,
         cache: Option<Cache>,
-        meters: LeaderMeters,
+        meters: &Meters,
         disk_hangs: &Arc<AtomicBool>,
         stop: &CancellationToken,
     ) -> Result<Self, StartError> {
@@ -110,19 +106,11 @@ impl Member {
             ..provers_config(config)?.for_verifying()
         };
         // API callers and task completions have separate verifiers, so neither waits for the other.
-        // The callers' child starts on first use and caches fewer keys.
-        let callers_config = ProversConfig {
-            key_cache_bytes: verifier_config.key_cache_bytes / CALLER_CACHE_DIVISOR,
-            ..verifier_config.clone()
-        };
-        let child = |config: ProversConfig| {
-            let provers = || Provers::new(config.clone(), blobs.clone());
-            ChildVerifier::new(provers()).with_large(provers())
-        };
-        let verifications = Verifications::new(child(callers_config));
-        let verifier = Arc::new(child(verifier_config));
+        let verifications = super::verifying::verifications(config, &blobs, meters.verify())?;
+        let provers = || Provers::new(verifier_config.clone(), blobs.clone());
+        let verifier = Arc::new(ChildVerifier::new(provers()).with_large(provers()));
         let mut member = member_config(config, transport)?;
-        member.meters = meters;
+        member.meters = meters.leader();
         member.disk_hangs = Arc::clone(disk_hangs);
         member.settings = super::settings::shared(config, log_key.verifier(), &secret(config)?);
         let coordinator = Coordinator::start(

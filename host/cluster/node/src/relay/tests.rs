@@ -387,7 +387,11 @@ async fn behind(leader: SocketAddr) -> (Local, TempDir) {
     let desk = Desk::new(
         stores,
         coordinator.clone(),
-        Verifications::new(verifier),
+        Verifications::new(
+            verifier,
+            provers.clone(),
+            aureole_telemetry::VerifyMeters::default(),
+        ),
         CheckpointSigner::new(
             coordinator.clone(),
             signer,

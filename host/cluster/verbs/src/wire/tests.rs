@@ -206,6 +206,24 @@ fn verifications_and_the_log_keep_the_form_that_other_builds_of_a_cluster_know()
     let expected =
         json!({"verify": {"circuit": circuit, "public_inputs": inputs, "proof": "AAH/"}});
     is_written_as(&verify, &expected);
+    let (key, expected) = (Digest::of(b"key"), Expected::Circuit(CIRCUIT));
+    is_written_as(
+        &GetStatement { expected },
+        &json!({"statement": {"expected": {"circuit": circuit}}}),
+    );
+    let verify = VerifyFile {
+        expected: Expected::Key(key),
+        expected_key: Some(key),
+        expected_inputs: BTreeMap::new(),
+        file_key: key,
+        file_inputs: None,
+        claim: claim.clone(),
+    };
+    let expected = json!({"verify_file": {
+        "expected": {"key": key}, "expected_key": key, "expected_inputs": {}, "file_key": key, "file_inputs": null,
+        "claim": {"public_inputs": inputs, "proof": "AAH/"},
+    }});
+    is_written_as(&verify, &expected);
     let verify = VerifyProofs {
         circuit: CIRCUIT,
         claims: vec![claim],

@@ -1,0 +1,220 @@
+//! Turns the verbs that ask for verdicts into proofs for the verifier, and its verdicts into their answers.
+//!
+//! The leader and the gateways both use this code, so their answers are the same.
+
+use std::collections::BTreeMap;
+
+use aureole_api::{Problem, ceremony, codes, rest};
+use aureole_coordinator::{Claim, Verdict};
+use aureole_ir::{Field, FieldElement};
+use aureole_verbs::{
+    Expected, Statement, StatementField, Verb, VerifyFile, VerifyProof, VerifyProofs,
+};
+
+type Inputs = BTreeMap<String, Vec<[u8; 32]>>;
+
+/// A proof for the verifier, or the reason why it is invalid without one.
+pub type Screened = Result<Claim, String>;
+
+/// A verb that asks for verdicts.
+pub trait Question: Verb {
+    /// The circuit that the caller names.
+    fn expected(&self) -> Expected;
+
+    /// Checks what needs no verifier.
+    ///
+    /// # Errors
+    /// When the request does not fit the circuit.
+    fn screen(&self, statement: &Statement) -> Result<Vec<Screened>, Problem>;
+
+    /// Makes the answer from a verdict for each proof.
+    ///
+    /// # Errors
+    /// When a verdict is missing.
+    fn answer(&self, statement: &Statement, found: Vec<Verdict>) -> Result<Self::Answer, Problem>;
+}
+
+impl Question for VerifyProof {
+    fn expected(&self) -> Expected {
+        Expected::Circuit(self.circuit)
+    }
+
+    fn screen(&self, statement: &Statement) -> Result<Vec<Screened>, Problem> {
+        Ok(vec![screen(statement, &self.claim)?])
+    }
+
+    fn answer(&self, statement: &Statement, found: Vec<Verdict>) -> Result<rest::Verdict, Problem> {
+        only_verdict(statement, found)
+    }
+}
+
+impl Question for VerifyProofs {
+    fn expected(&self) -> Expected {
+        Expected::Circuit(self.circuit)
+    }
+
+    fn screen(&self, statement: &Statement) -> Result<Vec<Screened>, Problem> {
+        let each = self.claims.iter().enumerate().map(|(index, claim)| {
+            screen(statement, claim).map_err(|problem| {
+                let path = problem.path().unwrap_or_default().to_owned();
+                problem.at(format!("/proofs/{index}{path}"))
+            })
+        });
+        each.collect()
+    }
+
+    fn answer(&self, statement: &Statement, found: Vec<Verdict>) -> Result<Self::Answer, Problem> {
+        Ok(found.into_iter().map(|it| verdict(statement, it)).collect())
+    }
+}
+
+impl Question for VerifyFile {
+    fn expected(&self) -> Expected {
+        self.expected
+    }
+
+    fn screen(&self, statement: &Statement) -> Result<Vec<Screened>, Problem> {
+        let (circuit, key) = (statement.circuit, statement.facts.key_digest);
+        if self.expected_key.is_some_and(|expected| expected != key) {
+            let detail = format!("circuit {circuit} has another key: {key}");
+            return Err(Problem::new(codes::proof::EXPECTED_KEY, detail).at("/key"));
+        }
+        check_names(statement, &self.expected_inputs)?;
+        Ok(vec![screen_file(statement, self)])
+    }
+
+    fn answer(&self, statement: &Statement, found: Vec<Verdict>) -> Result<Self::Answer, Problem> {
+        let verdict = only_verdict(statement, found)?;
+        let mut answer = rest::FileVerdict::default();
+        (answer.valid, answer.reason, answer.revoked) =
+            (verdict.valid, verdict.reason, verdict.revoked);
+        (answer.forgeable, answer.trusted_ceremony) = (verdict.forgeable, verdict.trusted_ceremony);
+        answer.circuit = statement.circuit.to_string();
+        answer.key_digest = statement.facts.key_digest.to_string();
+        if answer.valid {
+            for (name, values) in &self.claim.public_inputs {
+                let values = rest::Elements::from_big_endian(values);
+                answer.public_inputs.insert(name.clone(), values);
+            }
+        }
+        Ok(answer)
+    }
+}
+
+/// A file that does not fit the circuit is invalid. It is no error, because the caller did not write it.
+fn screen_file(statement: &Statement, file: &VerifyFile) -> Screened {
+    let (named, key) = (file.file_key, statement.facts.key_digest);
+    if named != key {
+        return Err(format!(
+            "the file names the key {named}, and the expected key is {key}"
+        ));
+    }
+    let [named, inputs] = [file.file_inputs, statement.inputs].map(|count| count.unwrap_or(1));
+    if named != inputs {
+        return Err(format!(
+            "the file's number of inputs is {named}, and the expected circuit proves {inputs}"
+        ));
+    }
+    let claim = screen(statement, &file.claim).map_err(|problem| problem.detail().to_owned())?;
+    for (name, values) in &file.expected_inputs {
+        if file.claim.public_inputs.get(name) != Some(values) {
+            return Err(format!(
+                "the public input `{name}` does not have the expected value"
+            ));
+        }
+    }
+    claim
+}
+
+fn screen(statement: &Statement, claim: &aureole_verbs::Claim) -> Result<Screened, Problem> {
+    let public_inputs = flat(statement, &claim.public_inputs)?;
+    let (found, expected) = (claim.proof.len(), statement.facts.proof_bytes as usize);
+    if found != expected {
+        return Ok(Err(format!(
+            "the proof has {found} bytes; proofs of this circuit have exactly {expected}"
+        )));
+    }
+    let proof = claim.proof.clone();
+    Ok(Ok(Claim {
+        public_inputs,
+        proof,
+    }))
+}
+
+fn only_verdict(statement: &Statement, mut found: Vec<Verdict>) -> Result<rest::Verdict, Problem> {
+    let missing = || Problem::new(codes::node::VERIFIER_FAILED, "it returned no verdict");
+    Ok(verdict(statement, found.pop().ok_or_else(missing)?))
+}
+
+/// Converts the verifier's verdict into the API's form. Under a revoked key, even a proof that
+/// verifies is invalid.
+fn verdict(statement: &Statement, found: Verdict) -> rest::Verdict {
+    let verifies = found == Verdict::Valid;
+    let reason = match found {
+        Verdict::Valid => statement.revoked.as_ref().map(|revoked| {
+            let reason = &revoked.reason;
+            format!("the proof verifies, but its key is revoked: {reason}")
+        }),
+        Verdict::Invalid { reason } => Some(reason),
+    };
+    let named = statement.ceremony.clone();
+    rest::Verdict {
+        valid: reason.is_none(),
+        verifies: Some(verifies),
+        reason,
+        revoked: statement.revoked.clone(),
+        forgeable: statement.forgeable,
+        trusted_ceremony: named.filter(|name| ceremony::is_fingerprint(name)),
+    }
+}
+
+/// Encodes public inputs in the circuit's order, input after input, as 32 little-endian bytes each.
+/// Refuses unknown names, wrong lengths and non-canonical elements.
+fn flat(circuit: &Statement, given: &Inputs) -> Result<Vec<u8>, Problem> {
+    check_names(circuit, given)?;
+    let field = match circuit.field {
+        StatementField::Pasta => Field::PallasBase,
+        StatementField::Bn254 => Field::Bn254Scalar,
+        StatementField::Bls12381 => Field::Bls12381Scalar,
+    };
+    let count = circuit.inputs.unwrap_or(1) as usize;
+    let mut flat = vec![Vec::new(); count];
+    for input in &circuit.public_inputs {
+        let path = format!("/public_inputs/{}", input.name);
+        let values = given.get(&input.name).map_or(&[][..], Vec::as_slice);
+        let rows = input.rows as usize;
+        if values.len() != rows * count {
+            let (name, count, rows) = (&input.name, values.len(), rows * count);
+            let detail = format!("`{name}` has {count} elements, the circuit expects {rows}");
+            return Err(Problem::new(codes::proof::PUBLIC_INPUTS_LENGTH, detail).at(path));
+        }
+        for (at, big_endian) in values.iter().enumerate() {
+            let mut element = FieldElement(*big_endian);
+            element.0.reverse();
+            if !element.is_canonical(field) {
+                let detail = "the value is not below the field's modulus";
+                let code = codes::proof::PUBLIC_INPUTS_NON_CANONICAL;
+                return Err(Problem::new(code, detail).at(&path));
+            }
+            flat[at / rows].extend_from_slice(&element.0);
+        }
+    }
+    Ok(flat.concat())
+}
+
+fn check_names(circuit: &Statement, given: &Inputs) -> Result<(), Problem> {
+    let inputs = &circuit.public_inputs;
+    if let Some(name) = given
+        .keys()
+        .find(|name| !inputs.iter().any(|input| input.name == **name))
+    {
+        let known: Vec<&str> = inputs.iter().map(|input| input.name.as_str()).collect();
+        let detail = format!(
+            "`{}` is not a public input of the circuit; it has: {}",
+            name.escape_debug(),
+            known.join(", ")
+        );
+        return Err(Problem::new(codes::proof::PUBLIC_INPUTS_LENGTH, detail).at("/public_inputs"));
+    }
+    Ok(())
+}
