@@ -22,7 +22,7 @@ x-process: &process
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   tmpfs: ["/tmp:size=16m,mode=1777"]
-  environment:
+  environment: &environment
     AUREOLE_CONFIG: /var/lib/aureole/node.toml
     AUREOLE_DATA_DIR: /var/lib/aureole
     # For Prometheus, on the internal network.
@@ -109,6 +109,11 @@ services:
   gateway-1: &gateway
     <<: [*process, *serves-rest]
     depends_on: *founded
+    environment:
+      <<: *environment
+      AUREOLE_HTTP_VERIFY: "true"
+    # The verifiers size their caches by this limit.
+    mem_limit: 2g
     networks: [internal, public]
     ports: ["${AUREOLE_LISTEN:-127.0.0.1:8080}:8080"]
     volumes: ["gateway-1:/var/lib/aureole"]

@@ -14,7 +14,7 @@ gateway:
   minReplicas: 1
   maxReplicas: 2
   resources:
-    requests: {cpu: 100m}
+    requests: {cpu: 100m, memory: 256Mi}
 worker:
   minReplicas: 1
   maxReplicas: 2

@@ -209,6 +209,8 @@ coordinator:
 gateway:
   # More keys of configs/gateway.toml, such as access: {key_rate: 100}.
   config: {}
+  # Whether gateways verify their callers' proofs. Otherwise the leader does, and 256Mi are enough for a gateway.
+  verify: true
   minReplicas: 2
   maxReplicas: 4
   # Pods of the release's namespace with these labels may call it.
@@ -233,8 +235,8 @@ gateway:
     # For the controller, such as its limit on bodies: uploads have up to 8 MiB.
     annotations: {}
   resources:
-    requests: {cpu: 250m, memory: 256Mi}
-    limits: {memory: 1Gi}
+    requests: {cpu: 400m, memory: 1Gi}
+    limits: {memory: 2Gi}
 
 worker:
   # More keys of configs/worker.toml, such as worker: {slots: 2}.

@@ -56,6 +56,7 @@ spec:
           args: [serve, --config, /etc/aureole/gateway.toml]
           # The service still sends connections here for a moment, which a process that stops would refuse.
           lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
+          env: [{name: AUREOLE_HTTP_VERIFY, value: "true"}]
           ports:
             - {name: http, containerPort: 8080}
             - {name: metrics, containerPort: 9464}
@@ -63,8 +64,8 @@ spec:
           livenessProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: /health/ready, port: http}, periodSeconds: 5, timeoutSeconds: 5}
           resources:
-            requests: {cpu: 250m, memory: 256Mi}
-            limits: {memory: 1Gi}
+            requests: {cpu: 400m, memory: 1Gi}
+            limits: {memory: 2Gi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -77,7 +78,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: data
-          emptyDir: {sizeLimit: 256Mi}
+          emptyDir: {sizeLimit: 512Mi}
         - name: config
           configMap: {name: aureole}
         - name: tls

@@ -25,6 +25,7 @@ patches:
   - target: {kind: Deployment, name: aureole-gateway}
     patch: |-
       - {op: replace, path: /spec/template/spec/containers/0/resources/requests/cpu, value: 100m}
+      - {op: replace, path: /spec/template/spec/containers/0/resources/requests/memory, value: 256Mi}
   - target: {kind: Deployment, name: aureole-worker}
     patch: |-
       - op: replace

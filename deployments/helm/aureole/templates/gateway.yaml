@@ -50,7 +50,9 @@ spec:
           args: [serve, --config, /etc/aureole/gateway.toml]
           # The service still sends connections here for a moment, which a process that stops would refuse.
           lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
-          {{- include "aureole.env" (dict "root" $ "component" "gateway") | nindent 10 }}
+          {{- /* A variable, because an image of an earlier release refuses an unknown key in its file. */}}
+          {{- $verify := dict "name" "AUREOLE_HTTP_VERIFY" "value" (toString (.Values.gateway.verify | default false)) }}
+          {{- include "aureole.env" (dict "root" $ "component" "gateway" "own" (list $verify)) | nindent 10 }}
           ports:
             - {name: http, containerPort: 8080}
             - {name: metrics, containerPort: 9464}
@@ -67,7 +69,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: data
-          emptyDir: {sizeLimit: 256Mi}
+          emptyDir: {sizeLimit: 512Mi}
         - name: config
           configMap: {name: aureole}
         - name: tls
