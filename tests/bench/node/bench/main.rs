@@ -17,6 +17,7 @@ mod overhead;
 mod peer;
 mod sandbox;
 mod throughput;
+mod verify;
 
 use anyhow::{Context as _, bail, ensure};
 
@@ -34,6 +35,9 @@ async fn main() -> anyhow::Result<()> {
     if name == "sandbox-call" {
         return sandbox::call(&Vec::from_iter(arguments)).await;
     }
+    if name == verify::upstream::NAME {
+        return verify::upstream::run(arguments);
+    }
     let count: u32 = arguments
         .next()
         .context("give how many times to measure")?
@@ -50,6 +54,7 @@ async fn main() -> anyhow::Result<()> {
         "midnight" => midnight::run(count, &rest).await?,
         "overhead" => overhead::run(count).await?,
         "throughput" => throughput::run(count).await?,
+        "verify" => verify::run(count as usize).await?,
         other => bail!("there is no measurement `{other}`"),
     };
     println!("{line}");

@@ -15,6 +15,9 @@ use crate::shell;
 /// Warm requests for each of Midnight's circuits, unless the caller says it.
 const MIDNIGHT_ROUNDS: u32 = 3;
 
+/// Requests over which a gateway's memory is measured, unless the caller says it.
+const VERIFY_REQUESTS: u32 = 100_000;
+
 /// Where the program for large circuits is built.
 const LARGE_TARGET: &str = "target/large";
 
@@ -37,6 +40,12 @@ pub(super) enum Table {
     },
     /// Time, memory and download of a proof in Chromium and Node, compared with Semaphore and Midnight's package
     Browser,
+    /// Cost and wait of callers' proofs at gateways, compared with upstream's verifiers and with AUREOLE_RELEASED
+    Verify {
+        /// Requests over which a gateway's memory is measured; the other counts are parts of it
+        #[arg(long, default_value_t = VERIFY_REQUESTS)]
+        requests: u32,
+    },
     /// Time and memory of large circuits through a node, compared with stock halo2; needs 16 GiB
     Large {
         /// Measure only these rows of tests/bench/large/README.md, and write no page
@@ -46,7 +55,7 @@ pub(super) enum Table {
 
 impl Table {
     /// `midnight` comes before `browser`, which uses its keys.
-    pub(super) fn all() -> [Self; 6] {
+    pub(super) fn all() -> [Self; 7] {
         let midnight = Self::Midnight {
             rounds: MIDNIGHT_ROUNDS,
             circuits: Vec::new(),
@@ -58,6 +67,9 @@ impl Table {
             Self::Wasm,
             midnight,
             Self::Browser,
+            Self::Verify {
+                requests: VERIFY_REQUESTS,
+            },
             large,
         ]
     }
@@ -87,6 +99,7 @@ impl Table {
             Self::Wasm => ("wasm", provers::PAGE, targets::WASM),
             Self::Midnight { .. } => ("midnight", "docs/midnight.md", targets::MIDNIGHT),
             Self::Browser => ("browser", provers::PAGE, targets::BROWSER),
+            Self::Verify { .. } => ("verify", "docs/verifying-on-a-node.md", targets::VERIFY),
             Self::Large { .. } => ("large", provers::PAGE, targets::LARGE),
         }
     }
@@ -107,6 +120,14 @@ impl Table {
                 super::build(workspace)?;
                 let arguments = ["midnight", &rounds.to_string()];
                 command("target/release/bench", &arguments, circuits)
+            }
+            Self::Verify { requests } => {
+                super::build(workspace)?;
+                command(
+                    "target/release/bench",
+                    &["verify", &requests.to_string()],
+                    &[],
+                )
             }
             Self::Browser => browser::program(workspace, setup)?,
             Self::Large { rows } => {

@@ -23,9 +23,15 @@ const OWNERS: [(&str, &[&str]); 29] = [
         &["host/prove/midnight", "plugins/zkir", "tests/midnight"],
     ),
     ("midnight-zkir", &["plugins/zkir", "tests/midnight"]),
-    ("halo2-axiom", &["host/prove/kzg", "host/prove/halo2-axiom"]),
+    (
+        "halo2-axiom",
+        &["host/prove/kzg", "host/prove/halo2-axiom", "tests"],
+    ),
     ("halo2-wrapped", &["plugins/axiom"]),
-    ("snark-verifier", &["host/prove/kzg", "tests/bench/large"]),
+    (
+        "snark-verifier",
+        &["host/prove/kzg", "tests", "tests/bench/large"],
+    ),
     ("openraft", &["host/cluster/coordinator"]),
     ("sqlx", &["host/cluster/store"]),
     ("redis", &["host/cluster/store"]),

@@ -152,6 +152,58 @@ pub(super) const MIDNIGHT: &[Promise] = &[
     ),
 ];
 
+pub(super) const VERIFY: &[Promise] = &[
+    promise(
+        "verify",
+        "/answered",
+        "of 1,000 requests from 200 connections, those with a verdict; here and below the worse circuit",
+        Way::Alone,
+        Target::AtLeast(1000.0),
+    ),
+    promise(
+        "verify",
+        "/valid",
+        "processor time for a proof with 64 callers / upstream's batch verifier (aim: 1.3)",
+        Way::Turns,
+        Target::AtMost(2.0),
+    ),
+    promise(
+        "verify",
+        "/mixed",
+        "the same with one invalid proof in ten / upstream, one at a time (aim: 0.7)",
+        Way::Turns,
+        Target::AtMost(1.0),
+    ),
+    promise(
+        "verify",
+        "/lone",
+        "a lone request / the earlier release; the higher of gateway and leader (aim: 1)",
+        Way::Turns,
+        Target::AtMost(1.1),
+    ),
+    promise(
+        "verify",
+        "/leader",
+        "the leader's share of the processor time, with two gateways (aim: 0.05)",
+        Way::Alone,
+        Target::AtMost(0.15),
+    ),
+    promise(
+        "verify",
+        "/neighbour",
+        "another tenant's lone request during a flood / without it (aim: 2)",
+        Way::After,
+        Target::AtMost(5.0),
+    ),
+    promise(
+        "verify",
+        "/memory",
+        "a gateway's memory after all requests / after a tenth of them",
+        Way::After,
+        Target::AtMost(1.1),
+    ),
+];
+
 pub(super) const BROWSER: &[Promise] = &[
     promise(
         "browser",
