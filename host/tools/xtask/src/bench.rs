@@ -185,7 +185,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         None => all(options.quick),
     };
     build_peers(workspace)?;
-    build(workspace)?;
+    build_programs(workspace, &["--bins"])?;
     let mut plugins = Command::new(workspace.join("target/release/aureole-build"));
     shell::run(plugins.arg("benches").current_dir(workspace))?;
     let (stamp, begun) = (Stamp::now(workspace), Instant::now());
@@ -269,11 +269,18 @@ fn prove(workspace: &Path, cases: &[String]) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Builds the programs that the benches with their own tables need.
 fn build(workspace: &Path) -> anyhow::Result<()> {
+    build_programs(workspace, &["--bin=aureole", "--bin=bench"])
+}
+
+fn build_programs(workspace: &Path, which: &[&str]) -> anyhow::Result<()> {
     shell::step("building the node and the benches in release");
     // One set of packages for all: another set could have other features, and be built anew.
     let mut cargo = shell::cargo(workspace);
-    cargo.args(["build", "--release", "--bins", test::PROGRAMS]);
+    cargo
+        .args(["build", "--release", test::PROGRAMS])
+        .args(which);
     for package in ["build", "cli", "tests", "conformance"] {
         cargo.args(["-p", &format!("aureole-{package}")]);
     }

@@ -232,7 +232,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
          See also [how the prover works](prover.md), and [the figures of whole nodes and clusters](platform-benchmarks.md).\n\n\
          ## On one thread\n\n{one_thread}\n\
          ## On many cores (calculated)\n\nWe split the proof into jobs for 16 or 64 threads, time each job on one core, and [simulate the schedule](bench-methods.md#prove). \
-         Work is the sum of the jobs' times, and the critical path is their longest chain, both for 64 threads. The last two columns check the simulation against measured times.\n\n{many_cores}\n\
+         Work is the sum of the jobs' times, and the critical path is their longest chain, both for 64 threads. The last two columns check the simulation against measured times. [Whole tasks](#whole-tasks-also-on-many-cores) also have a witness and a check.\n\n{many_cores}\n\
          ## Making the proving key\n\nThe time to make the verifying key and the proving key on all cores, without precomputed tables.\n\n{keys}\n\
          ## Without tables\n\nA key has no precomputed tables at its first proof. This is the time of that proof on all cores, and the peak memory up to its end.\n\n{first}\n\
          ## The limit\n\nWe count the field multiplications of one proof with precomputed tables. \

@@ -46,6 +46,10 @@ pub(super) enum Table {
         #[arg(long, default_value_t = VERIFY_REQUESTS)]
         requests: u32,
     },
+    /// Time of large witnesses in the sandbox, compared with native code and with AUREOLE_RELEASED_CHECKOUT
+    Sandbox,
+    /// A first and a warm task of a large circuit, compared with stock halo2 and with AUREOLE_RELEASED_CHECKOUT
+    Task,
     /// Time and memory of large circuits through a node, compared with stock halo2; needs 16 GiB
     Large {
         /// Measure only these rows of tests/bench/large/README.md, and write no page
@@ -55,7 +59,7 @@ pub(super) enum Table {
 
 impl Table {
     /// `midnight` comes before `browser`, which uses its keys.
-    pub(super) fn all() -> [Self; 7] {
+    pub(super) fn all() -> [Self; 9] {
         let midnight = Self::Midnight {
             rounds: MIDNIGHT_ROUNDS,
             circuits: Vec::new(),
@@ -70,6 +74,8 @@ impl Table {
             Self::Verify {
                 requests: VERIFY_REQUESTS,
             },
+            Self::Sandbox,
+            Self::Task,
             large,
         ]
     }
@@ -86,6 +92,9 @@ impl Table {
         let (line, (name, path, promises)) = (stamp.on(line)?, self.place());
         let table = format!("{}\n\n{table}", page::measured(&line));
         page::write_block(workspace, path, name, &table)?;
+        if promises.is_empty() {
+            return Ok(());
+        }
         let targets = Page::of(promises, &[line]).targets();
         println!("\n{targets}");
         page::write_block(workspace, page::TARGETS, name, &targets)
@@ -100,7 +109,9 @@ impl Table {
             Self::Midnight { .. } => ("midnight", "docs/midnight.md", targets::MIDNIGHT),
             Self::Browser => ("browser", provers::PAGE, targets::BROWSER),
             Self::Verify { .. } => ("verify", "docs/verifying-on-a-node.md", targets::VERIFY),
-            Self::Large { .. } => ("large", provers::PAGE, targets::LARGE),
+            Self::Sandbox => ("sandbox", provers::PAGE, targets::SANDBOX),
+            Self::Task => ("task", provers::PAGE, targets::TASK),
+            Self::Large { .. } => ("large", provers::PAGE, &[]),
         }
     }
 
@@ -112,6 +123,14 @@ impl Table {
             command
         };
         let judge = |step| command("tests/library/judge.sh", &["target/library", step], &[]);
+        let large = |arguments: &[String]| {
+            super::build(workspace)?;
+            let mut cargo = shell::cargo(workspace);
+            cargo.args(["build", "--release", "--target-dir", LARGE_TARGET]);
+            shell::run(cargo.arg("--manifest-path=tests/bench/large/Cargo.toml"))?;
+            let program = format!("{LARGE_TARGET}/release/aureole-large");
+            anyhow::Ok(command(&program, &["target/release/aureole"], arguments))
+        };
         Ok(match self {
             Self::Wallet => judge("wallet"),
             Self::Library => judge("bench"),
@@ -130,14 +149,8 @@ impl Table {
                 )
             }
             Self::Browser => browser::program(workspace, setup)?,
-            Self::Large { rows } => {
-                super::build(workspace)?;
-                let mut cargo = shell::cargo(workspace);
-                cargo.args(["build", "--release", "--target-dir", LARGE_TARGET]);
-                shell::run(cargo.arg("--manifest-path=tests/bench/large/Cargo.toml"))?;
-                let program = format!("{LARGE_TARGET}/release/aureole-large");
-                command(&program, &["target/release/aureole"], rows)
-            }
+            Self::Sandbox | Self::Task => large(&[self.place().0.to_owned()])?,
+            Self::Large { rows } => large(rows)?,
         })
     }
 }
@@ -152,7 +165,8 @@ mod tests {
         let workspace = crate::workspace()?;
         let read = |path: &str| std::fs::read_to_string(workspace.join(path));
         for (name, path, promises) in Table::all().iter().map(Table::place) {
-            for path in [path, page::TARGETS] {
+            let targets = promises.first().map(|_| page::TARGETS);
+            for path in [path].into_iter().chain(targets) {
                 let written = page::with_block(&read(path)?, name, "");
                 assert!(written.is_some(), "{name} in {path}");
             }

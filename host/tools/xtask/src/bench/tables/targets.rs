@@ -242,10 +242,57 @@ pub(super) const BROWSER: &[Promise] = &[
     ),
 ];
 
-pub(super) const LARGE: &[Promise] = &[promise(
-    "large",
-    "/witness",
-    "time of a large circuit's witness in the sandbox / natively; the highest",
-    Way::After,
-    Target::AtMost(1.5),
-)];
+pub(super) const SANDBOX: &[Promise] = &[
+    promise(
+        "sandbox",
+        "/ecc/native",
+        "halo2-ecc's witnesses in the sandbox / natively; highest of three (aim: 1)",
+        Way::Turns,
+        Target::AtMost(2.5),
+    ),
+    promise(
+        "sandbox",
+        "/ecc/earlier",
+        "the same witnesses / those of 0.1.1 (aim: 0.25)",
+        Way::Turns,
+        Target::AtMost(0.5),
+    ),
+    promise(
+        "sandbox",
+        "/mock/native",
+        "ECDSA's witness in the stage `Mock` / natively in that stage (aim: 0.15)",
+        Way::Turns,
+        Target::AtMost(0.4),
+    ),
+    promise(
+        "sandbox",
+        "/other/native",
+        "the other large witnesses / natively; the highest (aim: 1.5)",
+        Way::Turns,
+        Target::AtMost(3.5),
+    ),
+];
+
+pub(super) const TASK: &[Promise] = &[
+    promise(
+        "task",
+        "/first",
+        "from registration to the first proof / upstream's keys and proof (aim: 0.35)",
+        Way::After,
+        Target::AtMost(0.5),
+    ),
+    promise(
+        "task",
+        "/serial",
+        "the part of a warm task that runs on one thread / that of 0.1.1 (aim: 0.25)",
+        Way::After,
+        Target::AtMost(0.45),
+    ),
+    promise(
+        "task",
+        "/memory",
+        "the node's peak memory / that of 0.1.1",
+        Way::After,
+        Target::AtMost(1.1),
+    ),
+];
