@@ -36,6 +36,12 @@ async fn an_upgrade_from_the_released_program_and_back_loses_nothing() -> anyhow
     roll(released).await
 }
 
+#[tokio::test]
+#[ignore = "builds the released program, unless AUREOLE_RELEASED names it"]
+async fn an_upgrade_from_the_released_program_verifies_with_either_leader() -> anyhow::Result<()> {
+    crate::verifying::with_either_leader().await
+}
+
 async fn roll(before: PathBuf) -> anyhow::Result<()> {
     // The way back ends when the last coordinator is upgraded.
     const LAST: &str = "c3";

@@ -321,9 +321,8 @@ async fn a_flood_gets_its_verdicts_while_a_verifier_a_gateway_and_the_leader_are
     Ok(())
 }
 
-#[tokio::test]
-#[ignore = "builds the released program, unless AUREOLE_RELEASED names it"]
-async fn an_upgrade_from_the_released_program_verifies_with_either_leader() -> anyhow::Result<()> {
+/// Part of the tests of an upgrade in `restarts.rs`.
+pub(crate) async fn with_either_leader() -> anyhow::Result<()> {
     let program = Some(released_binary()?);
     let layout = Layout {
         program: program.clone(),
