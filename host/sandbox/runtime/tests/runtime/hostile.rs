@@ -525,9 +525,9 @@ fn pages_that_are_prepared_for_a_witness_are_zero_keep_its_writes_and_end_with_i
         extra,
         ..Parts::default()
     };
-    let code = crate::fixture::trusted(&parts.build()).unwrap();
+    let code = trusted(&parts.build()).unwrap();
     // With one slot, each call gets the addresses of the one before.
-    let sandbox = aureole_runtime::Sandbox::new(Default::default()).unwrap();
+    let sandbox = Sandbox::new(Default::default()).unwrap();
     let plugin = sandbox.load(&code).unwrap();
     for _ in 0..3 {
         plugin.witness("", "").unwrap();

@@ -16,7 +16,7 @@ fn module_has(plugin: &str, dependency: &str, text: &str) -> bool {
     let error = workspace.build(&packages, Locked::No).unwrap_err();
     assert!(matches!(error, Error::World { .. }), "{error}");
     let module = folder.path("port/target/guest/wasm32-unknown-unknown/release/port.wasm");
-    String::from_utf8_lossy(&std::fs::read(module).unwrap()).contains(text)
+    String::from_utf8_lossy(&fs::read(module).unwrap()).contains(text)
 }
 
 #[test]
