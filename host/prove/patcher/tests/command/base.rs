@@ -1,6 +1,6 @@
 //! With our edits, halo2-base makes the keys and witnesses of the published crate.
 
-use crate::workspace::{Workspace, output};
+use crate::workspace::{Workspace, files, output};
 
 fn on(version: &str) -> Workspace {
     let features = if version < "0.5.4" {
@@ -39,8 +39,17 @@ fn each_release_lays_out_random_circuits_as_it_does_unpatched() {
 }
 
 #[test]
-fn an_unknown_release_stays_as_it_is_and_its_halo2_is_still_patched() {
-    let app = on("0.4.0");
-    app.says(&[], "Patched halo2-axiom");
-    app.says(&["check"], "Left unpatched: halo2-base 0.4.0.");
+fn a_fork_stays_as_it_is_and_its_halo2_is_still_patched() {
+    let fork = Workspace::empty();
+    for (name, text) in files(&on("0.5.5").source_of("halo2-base")) {
+        fork.write(&name, &text);
+    }
+    fork.append("src/lib.rs", "// Changed.\n");
+    fork.commit();
+    let app = Workspace::new(&format!(
+        "halo2-base.git = 'file://{}'",
+        fork.path().display()
+    ));
+    app.says(&[], "Patched halo2-axiom 0.5.3. Commit");
+    app.says(&["check"], "Left unpatched: halo2-base 0.5.5.");
 }
