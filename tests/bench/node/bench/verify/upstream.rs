@@ -26,6 +26,8 @@ pub(super) fn measure(files: &Path) -> anyhow::Result<[f64; 2]> {
         .arg(NAME)
         .arg(files)
         .env("MAX_DEGREE", "129")
+        // Splitting a sum among threads adds work, so one thread takes the least processor time.
+        .env("RAYON_NUM_THREADS", "1")
         .output()?;
     ensure!(
         output.status.success(),
@@ -55,7 +57,7 @@ pub(crate) fn run(mut arguments: impl Iterator<Item = String>) -> anyhow::Result
     Ok(())
 }
 
-/// Times `all_valid` with all proofs at once, and with one at a time.
+/// Times `all_valid` with the best of three sizes of a batch, and with one proof at a time.
 fn timed(claims: &[Claim], all_valid: impl Fn(&[Claim]) -> bool) -> anyhow::Result<[f64; 2]> {
     let time = |size: usize| {
         let (begun, mut proofs) = (processor_time(process::id())?, 0);
@@ -67,11 +69,13 @@ fn timed(claims: &[Claim], all_valid: impl Fn(&[Claim]) -> bool) -> anyhow::Resu
             proofs += claims.len();
             let took = processor_time(process::id())? - begun;
             if took >= MEASURED {
-                return Ok(took.as_secs_f64() * 1000.0 / proofs as f64);
+                return anyhow::Ok(took.as_secs_f64() * 1000.0 / proofs as f64);
             }
         }
     };
-    Ok([time(claims.len())?, time(1)?])
+    // `AccumulatorStrategy` scales all earlier terms for each proof, so a smaller batch can be cheaper.
+    let batch = time(16)?.min(time(32)?).min(time(claims.len())?);
+    Ok([batch, time(1)?])
 }
 
 fn pasta(circuit: &CheckedCircuit, claims: &[Claim]) -> anyhow::Result<[f64; 2]> {
