@@ -61,16 +61,21 @@ fn rounded(layout: Layout) -> Layout {
     small.unwrap_or(layout)
 }
 
-/// Allocates. If that makes a large memory grow, the memory goes on to the next multiple of 8 MiB.
+/// Allocates. If that makes a large memory grow, the memory goes on to the next multiple of 8 MiB or of 4 MiB. A step is
+/// at most a tenth of the memory.
 #[cfg(target_arch = "wasm32")]
 fn in_long_steps(allocate: impl FnOnce() -> *mut u8) -> *mut u8 {
     use std::arch::wasm32::memory_size;
     const PAGE_BYTES: usize = 1 << 16;
-    const STEP_PAGES: usize = 128;
+    const STEP_PAGES: [usize; 2] = [128, 64];
 
     let (before, block, pages) = (memory_size(0), allocate(), memory_size(0));
-    let missing = pages.next_multiple_of(STEP_PAGES) - pages;
-    if pages > before && pages > STEP_PAGES && missing > 0 {
+    if pages == before {
+        return block;
+    }
+    let step = STEP_PAGES.into_iter().find(|step| 10 * step <= pages);
+    let missing = step.map_or(0, |step| pages.next_multiple_of(step) - pages);
+    if missing > 0 {
         // Half a page is left for the standard allocator's own records. A failure only costs time.
         if let Ok(spare) = Layout::array::<u8>(missing * PAGE_BYTES - PAGE_BYTES / 2) {
             // SAFETY: the size is not zero, and the block is freed as it was allocated.
