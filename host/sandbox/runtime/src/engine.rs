@@ -24,6 +24,10 @@ use crate::{
 /// host call from a failing result.
 const BACKTRACE_FRAMES: usize = 4;
 
+/// After a call, wasmtime resets so much of a plugin's memory in place, and returns the rest to the kernel. That spares
+/// a small plugin's next call its page faults.
+const RESIDENT_BYTES: usize = 2 << 20;
+
 /// Compiles a component to machine code for this machine and this build.
 ///
 /// Scans it first, with `limits`. Cranelift can take seconds and a gigabyte for what the scan
@@ -75,6 +79,7 @@ pub(crate) fn runner(limits: &Limits) -> Result<Engine, Error> {
         .max_memories_per_component(limits.memories)
         .max_memories_per_module(limits.memories)
         .max_memory_size(size(limits.memory_bytes.min(MEMORY_RESERVATION)))
+        .linear_memory_keep_resident(RESIDENT_BYTES)
         .total_tables(slots.saturating_mul(limits.tables))
         .max_tables_per_component(limits.tables)
         .max_tables_per_module(limits.tables)
