@@ -48,11 +48,15 @@ impl<F: Field, const WIDTH: usize, const RATE: usize> Pow5Config<F, WIDTH, RATE>
         input: &[StateWord<F>; WIDTH],
     ) -> Result<[StateWord<F>; WIDTH], Error> {
         let mut cells = input.clone().map(AssignedCell::from);
-        let mut words = [Value::unknown(); WIDTH];
+        // One value that changes in place: WebAssembly would copy a `Value` for each sum and product.
+        let mut words = Value::known([F::ZERO; WIDTH]);
         for (at, cell) in cells.iter().enumerate() {
             let copy =
                 cell.copy_advice(|| format!("load state_{at}"), region, self.state[at], 0)?;
-            words[at] = copy.value().copied();
+            words = words.zip(copy.value()).map(|(mut words, word)| {
+                words[at] = *word;
+                words
+            });
         }
         let mut round = 0;
         for row in 0..self.partial_rows.end + self.partial_rows.start {
@@ -64,33 +68,41 @@ impl<F: Field, const WIDTH: usize, const RATE: usize> Pow5Config<F, WIDTH, RATE>
             };
             selector.enable(region, row)?;
             for (nth, columns) in self.constant_columns[..rounds].iter().enumerate() {
-                for (at, word) in words.iter_mut().enumerate() {
-                    let constant = Value::known(self.constants[round][at]);
+                let constants = &self.constants[round];
+                for (at, constant) in constants.iter().enumerate() {
                     let name = || format!("round_{round} rc_{at}");
-                    region.assign_fixed(name, columns[at], row, || constant)?;
-                    *word = *word + constant;
+                    region.assign_fixed(name, columns[at], row, || Value::known(*constant))?;
                 }
-                for word in &mut words[..powers] {
-                    *word = word.map(|x| x.square().square() * x);
-                }
+                words.as_mut().map(|words| {
+                    for (word, constant) in words.iter_mut().zip(constants) {
+                        *word += constant;
+                    }
+                    for word in &mut words[..powers] {
+                        *word *= word.square().square();
+                    }
+                });
                 if is_partial && nth == 0 {
                     let name = || format!("round_{round} partial_sbox");
-                    region.assign_advice(name, self.partial_sbox, row, || words[0])?;
+                    region.assign_advice(name, self.partial_sbox, row, || {
+                        words.as_ref().map(|it| it[0])
+                    })?;
                 }
-                words = self.mix(&words);
+                words.as_mut().map(|words| *words = self.mix(words));
                 round += 1;
             }
             for (at, cell) in cells.iter_mut().enumerate() {
                 let name = || format!("round_{round} state_{at}");
-                *cell = region.assign_advice(name, self.state[at], row + 1, || words[at])?;
+                *cell = region.assign_advice(name, self.state[at], row + 1, || {
+                    words.as_ref().map(|it| it[at])
+                })?;
             }
         }
         Ok(cells.map(StateWord::from))
     }
 
-    fn mix(&self, words: &[Value<F>; WIDTH]) -> [Value<F>; WIDTH] {
+    fn mix(&self, words: &[F; WIDTH]) -> [F; WIDTH] {
         array::from_fn(|line| {
-            let term = |at: usize| words[at].map(|word| word * self.matrix[line][at]);
+            let term = |at: usize| words[at] * self.matrix[line][at];
             (1..WIDTH).fold(term(0), |sum, at| sum + term(at))
         })
     }
