@@ -256,6 +256,30 @@ async fn when_a_circuit_names_a_ceremony_the_gateway_fetches_its_parameters() ->
     Ok(())
 }
 
+/// No challenge depends on a KZG proof's last point. So the errors of these two would cancel in a sum without weights.
+#[tokio::test]
+async fn when_the_errors_of_two_proofs_cancel_both_are_invalid() -> anyhow::Result<()> {
+    use halo2_axiom::halo2curves::bn256::{Fq, G1Affine};
+
+    let cluster = Cluster::with_plugins(layout(1), &["preimage-evm"]).await?;
+    let (good, _) = proved(&cluster, json!({"plugin": "preimage-evm"})).await?;
+    // Reversed, a proof for Ethereum begins with that point's y and x in little-endian order.
+    let mut reversed = BASE64_STANDARD.decode(&good.proof)?;
+    reversed.reverse();
+    let [y, x] = [0, 1].map(|word| Fq::from_bytes(&reversed.as_chunks().0[word]).unwrap());
+    let (last, error) = (G1Affine { x, y }, G1Affine::generator());
+    let proofs = [(last + error).into(), (last - error).into(), last].map(|G1Affine { x, y }| {
+        let mut proof = [&y.to_bytes()[..], &x.to_bytes(), &reversed[64..]].concat();
+        proof.reverse();
+        json!({"public_inputs": good.public_inputs, "proof": BASE64_STANDARD.encode(proof)})
+    });
+    let batch = serde_json::from_value(json!({"circuit": good.circuit, "proofs": proofs}))?;
+    let report = cluster.client("c1")?.verify_batch(&batch).await?;
+    let verdicts = Vec::from_iter(report.verdicts.iter().map(|it| it.valid));
+    assert_eq!(verdicts, [false, false, true]);
+    Ok(())
+}
+
 /// A load balancer: it gives each connection to the next gateway that accepts it.
 async fn balanced(mut urls: [String; 2]) -> anyhow::Result<String> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
