@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Judges the libraries and patches by the unchanged code of others. README.md describes each step.
 #
-#   tests/library/judge.sh FOLDER small|bench|wallet|wasm|suites|packages
+#   tests/library/judge.sh FOLDER small|bench|wallet|wasm|suites|packages|processors
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 mkdir -p "${1:?name a folder to build in, and then a step}"
@@ -222,6 +222,29 @@ step_packages() {
     packaged_workspace
     other_targets
     cargo test --lib -p 'aureole-halo2*'
+}
+
+# Nehalem has no AVX, and Haswell has AVX2 but no ADX.
+step_processors() {
+    local arm=armv7-unknown-linux-gnueabihf processor
+    rustup target add $arm
+    export CARGO_TARGET_ARMV7_UNKNOWN_LINUX_GNUEABIHF_LINKER=arm-linux-gnueabihf-gcc
+    stock_workspace small
+    patched_workspace
+    cargo build --release --examples --target $arm
+    for side in stock patched; do build $side --release; done
+    # The stack that iOS gives a new thread. It holds for the caller's thread and for rayon's.
+    export RUST_MIN_STACK=$((512 * 1024))
+    run stock small phone
+    run patched small phone
+    compare small-phone
+    qemu-arm -L /usr/arm-linux-gnueabihf "$CARGO_TARGET_DIR/$arm/release/examples/small" patched phone >arm.log
+    compare small-phone arm.log
+    [[ $(uname -m) == x86_64 ]] || return 0
+    for processor in Nehalem Haswell; do
+        qemu-x86_64 -cpu $processor bin/small patched phone >$processor.log
+        compare small-phone $processor.log
+    done
 }
 
 "step_${2:?name a step}"

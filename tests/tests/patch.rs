@@ -32,3 +32,10 @@ fn the_packages_give_stocks_proofs_also_on_arm_and_wasm() -> anyhow::Result<()> 
     Need::Node.require()?;
     judge("packages")
 }
+
+#[test]
+fn the_patch_gives_upstreams_proofs_on_32_bit_arm_without_adx_and_on_a_phones_stack()
+-> anyhow::Result<()> {
+    Need::Arm.require()?;
+    judge("processors")
+}

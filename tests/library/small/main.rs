@@ -11,7 +11,15 @@ use halo2_proofs::{
 use rand::{SeedableRng as _, rngs::StdRng};
 
 fn main() -> Result<(), Error> {
-    let (params, circuit) = (Params::<EqAffine>::new(4), circuit::Square::of(3));
+    if measure::has_argument("phone") {
+        // Orchard's size, on a thread whose stack `RUST_MIN_STACK` sets.
+        return std::thread::spawn(|| print_proofs(11)).join().unwrap();
+    }
+    print_proofs(4)
+}
+
+fn print_proofs(k: u32) -> Result<(), Error> {
+    let (params, circuit) = (Params::<EqAffine>::new(k), circuit::Square::of(3));
     let key = keygen_pk(&params, keygen_vk(&params, &circuit)?, &circuit)?;
     let mut rng = StdRng::seed_from_u64(7);
     let mut prove = || {

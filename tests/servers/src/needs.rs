@@ -48,7 +48,7 @@ pub enum Need {
     Zig,
     /// Foundry's `forge` and `anvil`, with solc and viem.
     Foundry,
-    /// qemu and a linker for 64-bit Arm, to run the prover's code for that processor.
+    /// qemu and linkers for Arm, to run the prover's code for other processors.
     Arm,
     /// Network namespaces, to cut links.
     Namespaces,
@@ -104,7 +104,7 @@ impl Need {
             Self::Go => "Go with validator.v2",
             Self::Zig => "Zig's C compiler",
             Self::Foundry => "Foundry with viem",
-            Self::Arm => "qemu with a linker for Arm",
+            Self::Arm => "qemu with linkers for Arm",
             Self::Namespaces => "network namespaces",
             Self::Mount => "the right to mount",
             Self::Container => "a Debian container",
@@ -126,7 +126,9 @@ impl Need {
             Self::Go => Some("golang-gopkg-validator.v2-dev"),
             Self::OpenSsl => Some("openssl"),
             Self::Browser => Some("chromium"),
-            Self::Arm => Some("qemu-user gcc-aarch64-linux-gnu libc6-dev-arm64-cross"),
+            Self::Arm => Some(
+                "qemu-user gcc-aarch64-linux-gnu libc6-dev-arm64-cross gcc-arm-linux-gnueabihf libc6-dev-armhf-cross",
+            ),
             Self::Namespaces => Some("iproute2"),
             Self::Mount => None,
             Self::Container => Some("systemd-container"),
@@ -223,7 +225,9 @@ impl Need {
                 .join("src/gopkg.in/validator.v2")
                 .is_dir(),
             Self::Zig => succeeds(program, &["-m", "ziglang", "version"]),
-            Self::Arm => on_path("aarch64-linux-gnu-gcc").is_some(),
+            Self::Arm => on_path("aarch64-linux-gnu-gcc")
+                .and(on_path("arm-linux-gnueabihf-gcc"))
+                .is_some(),
             Self::Namespaces => may_unshare("--net"),
             Self::Mount => may_unshare("--mount"),
             Self::Container => on_path("dpkg-deb").is_some() && may_unshare("--mount"),
