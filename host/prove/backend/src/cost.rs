@@ -10,7 +10,7 @@ pub struct Cost {
     pub memory: Estimate,
     /// Peak memory of a process that makes the verifying key and verifies with it.
     pub verifying_bytes: u64,
-    /// The time of one proof on any machine, in terms of a multiexponentiation.
+    /// The time of one proof on any machine, in terms of an MSM.
     pub work: u64,
 }
 

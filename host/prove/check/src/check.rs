@@ -27,7 +27,7 @@ pub use self::idle::check_unused_rows;
 pub use self::probe::{Effort, Finding, FindingKind, FoundCell, Probed, probe};
 use self::{
     cells::Cells,
-    places::Reading,
+    places::QueriedCell,
     program::{Outcome, Program},
     tables::Table,
 };
@@ -59,12 +59,12 @@ use over_field;
 /// A failure and the cells it reads on its row, from which its region is found.
 struct LocatedFailure {
     failure: Failure,
-    readings: Vec<Reading>,
+    readings: Vec<QueriedCell>,
 }
 
 /// Rows on which one output of a program fails.
 #[derive(Clone, Copy, Default)]
-struct Tally {
+struct FailingRows {
     wrong: Rows,
     poisoned: Rows,
 }
@@ -262,12 +262,12 @@ fn leading_selector(nodes: &[Expression], root: NodeIndex) -> Option<u32> {
     }
 }
 
-fn tally<F: Field>(program: &Program<F>, cells: &Cells<F>, rows: &[u32]) -> Vec<Tally> {
+fn tally<F: Field>(program: &Program<F>, cells: &Cells<F>, rows: &[u32]) -> Vec<FailingRows> {
     let outputs = program.outputs();
     rows.par_chunks(CHECK_ROWS_PER_JOB)
         .map(|rows| {
             let mut scratch = program.scratch();
-            let mut tallies = vec![Tally::default(); outputs];
+            let mut tallies = vec![FailingRows::default(); outputs];
             for row in rows {
                 program.run(cells, *row, &mut scratch);
                 for (tally, outcome) in tallies.iter_mut().zip(program.outcomes(&scratch)) {
@@ -281,11 +281,11 @@ fn tally<F: Field>(program: &Program<F>, cells: &Cells<F>, rows: &[u32]) -> Vec<
             tallies
         })
         .reduce(
-            || vec![Tally::default(); outputs],
+            || vec![FailingRows::default(); outputs],
             |left, right| {
                 let pairs = left.into_iter().zip(right);
                 pairs
-                    .map(|(left, right)| Tally {
+                    .map(|(left, right)| FailingRows {
                         wrong: left.wrong.merge(right.wrong),
                         poisoned: left.poisoned.merge(right.poisoned),
                     })
@@ -367,8 +367,8 @@ fn check_copies<F: Field>(circuit: &Circuit, cells: &Cells<F>) -> Vec<LocatedFai
         };
         let failure = Failure::new(fault, row, 1);
         let readings = vec![
-            Reading::new(left, copy.left_row),
-            Reading::new(right, copy.right_row),
+            QueriedCell::new(left, copy.left_row),
+            QueriedCell::new(right, copy.right_row),
         ];
         LocatedFailure { failure, readings }
     });

@@ -117,7 +117,7 @@ fn stock_of_one(shape: &Shape) -> Estimate {
         mul(lookups, sum(&[mul(8, n), mul(3, e)])),
         // Boundary polynomials, then h as evaluations and its transform.
         mul(6, e),
-        // Pieces of h, the random polynomials and one multiexponentiation's temporaries.
+        // Pieces of h, the random polynomials and one MSM's temporaries.
         mul(columns.degree.saturating_add(12), n),
         // Operands that wait. Each thread has them for its part of the rows, and all threads together
         // are at a quarter of these.
@@ -148,7 +148,7 @@ pub fn verifying_bytes(shape: &Shape) -> u64 {
         // A byte a row while the circuit is laid out, then a column of its own at the most.
         mul(2, mul(shape.selectors.into(), n)),
         mul(VERIFYING_ELEMENTS, mul(columns.permutation, n)),
-        // The parameters, and one multiexponentiation's temporaries.
+        // The parameters, and one MSM's temporaries.
         mul(4, n),
         mul(12, n),
     ];

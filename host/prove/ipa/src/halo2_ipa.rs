@@ -129,7 +129,7 @@ impl Halo2Ipa {
         keys.verify(circuit, 1, public_inputs, proof)
     }
 
-    /// Verifies many proofs of one circuit, sharing the one large multiexponentiation; when a
+    /// Verifies many proofs of one circuit, sharing the one large MSM; when a
     /// batch fails, halves of it are tried until the bad ones are found.
     ///
     /// # Errors

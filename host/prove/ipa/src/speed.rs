@@ -1,6 +1,6 @@
 //! Estimates the time for keys and proofs on this machine from one short measurement.
 //!
-//! A circuit's work is counted from its shape, in terms of a multiexponentiation, and one multiexponentiation is
+//! A circuit's work is counted from its shape, in terms of an MSM, and one MSM is
 //! timed. `cargo xtask bench prove` compares this with real proofs.
 
 use std::time::{Duration, Instant};
@@ -20,13 +20,13 @@ const MEASURED_K_MAX: u32 = 12;
 /// Runs of which the fastest counts: another process may take a core at any moment.
 const RUNS: usize = 3;
 
-/// Multiexponentiations that the opening argument is worth. Its rounds follow one another, so cores wait.
+/// MSMs that the opening argument is worth. Its rounds follow one another, so cores wait.
 const OPENING: u64 = 10;
 
 /// The work of one of its rounds, however few generators are left: doublings and inversions.
 const ROUND: u64 = 400;
 
-/// The measured multiexponentiation has no table, and takes so many times as long as one with a table.
+/// The measured MSM has no table, and takes so many times as long as one with a table.
 const WITHOUT_TABLE: f64 = 1.38;
 
 /// A machine's speed with circuits of one size.
@@ -34,8 +34,8 @@ const WITHOUT_TABLE: f64 = 1.38;
 pub struct Speed {
     /// The rows that were measured.
     rows: usize,
-    /// Of one multiexponentiation, while every thread computes one.
-    multiexponentiation: Duration,
+    /// Of one MSM, while every thread computes one.
+    msm: Duration,
     arithmetic: &'static str,
 }
 
@@ -68,7 +68,7 @@ impl Speed {
         };
         Ok(Self {
             rows: 1 << bases.count().ilog2(),
-            multiexponentiation: crate::rebuild::guard("measuring", || {
+            msm: crate::rebuild::guard("measuring", || {
                 (0..RUNS).map(run).min().unwrap_or_default()
             })?,
             arithmetic: params.arithmetic().name(),
@@ -82,7 +82,7 @@ impl Speed {
             "a commitment to 2^{} rows took {:.2} ms here, on {} threads with {} arithmetic; the estimate is right \
              within a factor of two while the machine is equally busy",
             self.rows.ilog2(),
-            self.multiexponentiation.as_secs_f64() * 1000.0,
+            self.msm.as_secs_f64() * 1000.0,
             rayon::current_num_threads(),
             self.arithmetic,
         )
@@ -104,12 +104,12 @@ impl Speed {
     #[must_use]
     pub fn time(&self, work: u64) -> Duration {
         let measured = WITHOUT_TABLE * Footprint::commitment_work(self.rows.ilog2()) as f64;
-        let seconds = self.multiexponentiation.as_secs_f64() * work as f64 / measured;
+        let seconds = self.msm.as_secs_f64() * work as f64 / measured;
         Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX)
     }
 }
 
-/// The time of one proof on any machine, in terms of a multiexponentiation.
+/// The time of one proof on any machine, in terms of an MSM.
 #[must_use]
 pub fn proof_work(shape: &Shape) -> u64 {
     work(shape, 1)

@@ -40,7 +40,7 @@ impl VerifyingKeys {
     }
 }
 
-/// Verifies proofs of so many witnesses each, sharing the one large multiexponentiation.
+/// Verifies proofs of so many witnesses each, sharing the one large MSM.
 pub(crate) fn batch(
     circuit: &CheckedCircuit,
     keys: &VerifyingKeys,

@@ -1,10 +1,10 @@
-//! Groups of prime order on curves y^2 = x^3 + b, and sums of multiples of their points.
+//! Groups of prime order on curves y^2 = x^3 + b, and multi-scalar multiplications (MSMs) of their points.
 
 mod bases;
 mod batch;
 mod fold;
 mod lagrange;
-mod multiexp;
+mod msm;
 mod multiples;
 mod products;
 mod runs;

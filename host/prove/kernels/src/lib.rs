@@ -1,4 +1,4 @@
-//! The arithmetic of a prover: columns of field elements, FFTs, compiled gates and multiexponentiations.
+//! The arithmetic of a prover: columns of field elements, FFTs, compiled gates and multi-scalar multiplications (MSMs).
 //!
 //! Every kernel works on eight field elements at a time. [`Arithmetic`] chooses at run time how: with AVX-512,
 //! AVX2 or NEON, with plain limbs in WebAssembly, or with scalar words. All give the same results. All `unsafe` code

@@ -1,4 +1,4 @@
-//! Has stock halo2-axiom confirm a verifying key of our prover, with one multiexponentiation.
+//! Has stock halo2-axiom confirm a verifying key of our prover, with one MSM.
 //!
 //! Stock `keygen_vk` spends nearly all its time on a commitment to each column. Here it computes the same columns,
 //! but commits only to their sum under random weights. Commitments are linear, so ours must have the same weighted

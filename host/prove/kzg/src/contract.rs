@@ -33,7 +33,7 @@ use self::{cost::Cost, solidity::SourceFile, yul::Program};
 use crate::{
     CONTRACT_BYTES_MAX, Error, Origin, ProofFormat, VerifyingKeys,
     accumulator::{self, Limbs, Scheme},
-    proof::{Parts, SCALAR_BYTES, length},
+    proof::{ProofLayout, SCALAR_BYTES, length},
     rebuild::guard,
 };
 
@@ -176,7 +176,7 @@ impl<O: Origin> VerifyingKeys<O> {
             )
         })?;
 
-        let parts = Parts::of(self.halo2(), witnesses);
+        let parts = ProofLayout::of(self.halo2(), witnesses);
         let calldata_bytes = inputs_bytes + parts.bytes(ProofFormat::Evm);
         let [start, end] = parts.evaluations(ProofFormat::Evm);
         let checks = checks(

@@ -22,7 +22,7 @@ const NODE_BYTES: u64 = 192;
 /// Field elements for each row of a fixed or permuted column while a verifying key is made.
 const KEYGEN_ELEMENTS: u64 = 5;
 
-/// Multiexponentiations of the opening argument.
+/// MSMs of the opening argument.
 const OPENING: u64 = 2;
 
 /// Work is counted in Pasta's arithmetic, whose primes have many zero bits. BN254's takes so many percent of its time.

@@ -13,7 +13,7 @@ use sha2::{Digest, Sha256};
 
 use crate::{
     Ceremony, Error, Origin, Params, ProofFormat, halo2,
-    proof::{Parts, length},
+    proof::{ProofLayout, length},
     values,
 };
 
@@ -198,7 +198,7 @@ impl<O: Origin> VerifyingKeys<O> {
     /// Length of every proof of so many witnesses.
     #[must_use]
     pub fn proof_bytes_of(&self, witnesses: u32, format: ProofFormat) -> u64 {
-        Parts::of(&self.key, witnesses).bytes(format)
+        ProofLayout::of(&self.key, witnesses).bytes(format)
     }
 
     /// Identity of the key. It includes the parameters, because their secret allows forged proofs.

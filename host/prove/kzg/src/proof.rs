@@ -23,7 +23,7 @@ pub enum ProofFormat {
 
 /// The parts of a proof, in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Parts {
+pub(crate) struct ProofLayout {
     /// Commitments to the columns and to what the arguments make of them.
     commitments: u64,
     /// Evaluations at one random point and its neighbours.
@@ -64,9 +64,9 @@ impl ProofFormat {
     }
 }
 
-// === impl Parts ===
+// === impl ProofLayout ===
 
-impl Parts {
+impl ProofLayout {
     /// Of a proof of so many witnesses.
     pub(crate) fn of(key: &VerifyingKey<G1Affine>, witnesses: u32) -> Self {
         let witnesses = u64::from(witnesses);

@@ -18,7 +18,7 @@ type Fq = <Bn254 as Curve>::Base;
 /// The kernels' shortest column.
 const ROWS_MIN: usize = 8;
 
-/// Scaling the generators pays if it spares so many terms of the multiexponentiations for each row.
+/// Scaling the generators pays if it spares so many terms of the MSMs for each row.
 const SPARED_MIN: usize = 8;
 
 /// The cell in row r of column c has the label `delta^c * omega^r`.

@@ -15,7 +15,7 @@ use self::{polynomials::Polynomials, sum::Sum};
 use crate::{
     Selectors,
     parts::Parts,
-    quotient::{Plan, Room, Term, Terms},
+    quotient::{MemoryAllowance, Plan, Term, Terms},
     slots::Slots,
 };
 
@@ -45,7 +45,7 @@ pub(crate) struct Programs<F> {
 #[derive(Debug)]
 pub(crate) enum Constraints<F> {
     /// Each proof makes a plan for its number of witnesses.
-    Planned(Terms<F>, Room),
+    Planned(Terms<F>, MemoryAllowance),
     /// All proofs follow the plan that takes the least memory.
     Plain(Plan<F>),
 }
@@ -63,30 +63,30 @@ struct Compiler<'a, F> {
     degrees_left: usize,
 }
 
-/// A constraint as `switch * body`. Constraints with the same switch are added first, and multiplied by it once.
-type Constraint = (Switch, Body);
+/// A constraint as `selector * body`. Constraints with the same selector are added first, and multiplied by it once.
+type Constraint = (SelectorFactor, Body);
 
 /// A column, or one of the [selectors](crate::selectors::SelectorColumn) that share it.
 #[derive(Clone, Copy)]
-struct Switch {
+struct SelectorFactor {
     column: Node,
     root: u64,
     sharers: u64,
 }
 
-/// Those of the circuit are built when their switch's turn comes, which keeps few values alive.
+/// Those of the circuit are built when their selector's turn comes, which keeps few values alive.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Body {
     Expression(NodeIndex),
-    /// An expression without the switch among its factors.
-    WithoutSwitch(NodeIndex),
+    /// An expression without the selector among its factors.
+    WithoutSelector(NodeIndex),
     Built(Node),
 }
 
 /// A constraint with its part.
-type Placed = (usize, Constraint);
+type ConstraintInPart = (usize, Constraint);
 
-impl From<Node> for Switch {
+impl From<Node> for SelectorFactor {
     fn from(column: Node) -> Self {
         Self {
             column,
@@ -103,12 +103,12 @@ fn challenge_of(circuit: &CheckedCircuit, value: &FieldElement) -> Option<usize>
 }
 
 impl<F: ScalarField> Programs<F> {
-    /// Without `room`, proofs follow the plain plan.
+    /// Without `allowance`, proofs follow the plain plan.
     pub(crate) fn new(
         circuit: &CheckedCircuit,
         selectors: &Selectors,
         slots: &Slots,
-        room: Option<Room>,
+        allowance: Option<MemoryAllowance>,
     ) -> Self {
         let system = &circuit.circuit().constraint_system;
         let (polynomials, is_shared) =
@@ -139,9 +139,9 @@ impl<F: ScalarField> Programs<F> {
             let output = compiler.compressed_trash(trash);
             compiler.builder.compile(&[output])
         };
-        let (terms, constraint_count) = compiler().all_constraints(room.is_some());
-        let constraints = match room {
-            Some(room) => Constraints::Planned(terms, room),
+        let (terms, constraint_count) = compiler().all_constraints(allowance.is_some());
+        let constraints = match allowance {
+            Some(allowance) => Constraints::Planned(terms, allowance),
             None => Constraints::Plain(terms.plain(circuit.shape().degree as usize - 1)),
         };
         Self {
@@ -184,9 +184,9 @@ impl<F: ScalarField> Compiler<'_, F> {
         let mut by_part: BTreeMap<usize, BTreeMap<usize, Sum>> = BTreeMap::new();
         let mut powers = vec![self.builder.constant(F::ONE)];
         let constraints = constraints.into_iter().zip(cosets).rev();
-        for (power, ((part, (switch, body)), cosets)) in constraints.enumerate() {
+        for (power, ((part, (selector_factor, body)), cosets)) in constraints.enumerate() {
             let sum = by_part.entry(part).or_default().entry(cosets).or_default();
-            sum.push(switch, power, body);
+            sum.push(selector_factor, power, body);
             powers.push(self.builder.mul(powers[power], y));
         }
         let mut list = Vec::new();
@@ -202,48 +202,50 @@ impl<F: ScalarField> Compiler<'_, F> {
 
     /// One of the circuit's constraints.
     fn split(&mut self, root: NodeIndex) -> Constraint {
-        let Some(switch) = self.switch(root) else {
+        let Some(selector_factor) = self.selector_factor(root) else {
             return (self.builder.constant(F::ONE).into(), Body::Expression(root));
         };
         let body = match self.system.expressions[root as usize] {
-            Expression::Product(a, b) if a == switch => Body::Expression(b),
-            Expression::Product(a, b) if b == switch => Body::Expression(a),
-            _ => Body::WithoutSwitch(root),
+            Expression::Product(a, b) if a == selector_factor => Body::Expression(b),
+            Expression::Product(a, b) if b == selector_factor => Body::Expression(a),
+            _ => Body::WithoutSelector(root),
         };
-        match self.system.expressions[switch as usize] {
+        match self.system.expressions[selector_factor as usize] {
             Expression::Selector(selector) => (self.place(selector), body),
-            _ => (self.expression(switch).into(), body),
+            _ => (self.expression(selector_factor).into(), body),
         }
     }
 
     fn body(&mut self, body: Body) -> Node {
         match body {
             Body::Expression(node) => self.expression(node),
-            Body::WithoutSwitch(node) => self.without_switch(node),
+            Body::WithoutSelector(node) => self.without_selector(node),
             Body::Built(node) => node,
         }
     }
 
     /// A selector or fixed column that is a factor of the expression.
-    fn switch(&self, node: NodeIndex) -> Option<NodeIndex> {
+    fn selector_factor(&self, node: NodeIndex) -> Option<NodeIndex> {
         match self.system.expressions[node as usize] {
             Expression::Selector(_) | Expression::Fixed(_) => Some(node),
-            Expression::Product(a, b) => self.switch(a).or_else(|| self.switch(b)),
+            Expression::Product(a, b) => {
+                self.selector_factor(a).or_else(|| self.selector_factor(b))
+            }
             _ => None,
         }
     }
 
-    /// The expression without the factor that [`Compiler::switch`] finds.
-    fn without_switch(&mut self, node: NodeIndex) -> Node {
+    /// The expression without the factor that [`Compiler::selector_factor`] finds.
+    fn without_selector(&mut self, node: NodeIndex) -> Node {
         match self.system.expressions[node as usize] {
-            _ if self.switch(node).is_none() => self.expression(node),
+            _ if self.selector_factor(node).is_none() => self.expression(node),
             Expression::Product(a, b) => {
-                let (with, other) = if self.switch(a).is_some() {
+                let (with, other) = if self.selector_factor(a).is_some() {
                     (a, b)
                 } else {
                     (b, a)
                 };
-                let (rest, other) = (self.without_switch(with), self.expression(other));
+                let (rest, other) = (self.without_selector(with), self.expression(other));
                 self.builder.mul(rest, other)
             }
             _ => self.builder.constant(F::ONE),
@@ -330,10 +332,10 @@ impl<F: ScalarField> Compiler<'_, F> {
         }
     }
 
-    fn place(&mut self, selector: u32) -> Switch {
+    fn place(&mut self, selector: u32) -> SelectorFactor {
         let place = self.selectors.get(selector);
         let column = self.system.fixed_columns as usize + place.column;
-        Switch {
+        SelectorFactor {
             column: self.builder.cell(column, 0),
             root: place.root,
             sharers: place.sharers,
@@ -468,7 +470,7 @@ impl<F: ScalarField> Compiler<'_, F> {
         self.on(self.slots.usable_rows, body)
     }
 
-    fn permutation_constraints(&mut self, parts: &Parts, constraints: &mut Vec<Placed>) {
+    fn permutation_constraints(&mut self, parts: &Parts, constraints: &mut Vec<ConstraintInPart>) {
         let products = self.slots.permutation_products.clone();
         if products.is_empty() {
             return;

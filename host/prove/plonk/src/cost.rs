@@ -2,7 +2,7 @@
 
 use aureole_ir::Shape;
 
-use crate::{parts::Parts, quotient::Room};
+use crate::{parts::Parts, quotient::MemoryAllowance};
 
 /// Bytes of a field element in a column.
 const ELEMENT: u64 = 36;
@@ -23,7 +23,7 @@ const TEMPORARIES: u64 = 10;
 const SCRATCH_OF_ROW: u64 = 4608;
 const SCRATCH_MAX: u64 = 9 << 20;
 
-/// Field multiplications in a unit of work: one term of a large multiexponentiation, which is 18 additions of six.
+/// Field multiplications in a unit of work: one term of a large MSM, which is 18 additions of six.
 const UNIT: u64 = 108;
 
 /// Memory of this crate's prover without tables, and its time with them.
@@ -72,17 +72,17 @@ impl Footprint {
     /// constraints and expressions of a low degree, and the programs for those.
     #[must_use]
     pub fn plan_bytes(shape: &Shape, witnesses: u32) -> u64 {
-        let Some(room) = Room::of(shape) else {
+        let Some(allowance) = MemoryAllowance::of(shape) else {
             return 0;
         };
         // Fewer witnesses must not get a higher estimate, so this is the largest group that they could form.
-        let group = u64::from(witnesses).clamp(1, room.witnesses as u64);
+        let group = u64::from(witnesses).clamp(1, allowance.witnesses as u64);
         let (degree, nodes) = (
             u64::from(shape.degree),
             group * u64::from(shape.expressions),
         );
         // An expression is extrapolated only if it has several nodes for each column that this takes.
-        let remainders = (degree * degree / 2 + nodes / 4).min(room.columns as u64);
+        let remainders = (degree * degree / 2 + nodes / 4).min(allowance.columns as u64);
         let columns = (group - 1) * Columns::of(shape).of_witness + remainders;
         columns * u64::from(shape.rows) * ELEMENT + nodes * (NODE + (degree - 1) * INSTRUCTION)
     }

@@ -101,7 +101,7 @@ impl<S: Scheme> ProvingKey<S> {
     ) -> Self {
         let shape = circuit.shape().clone();
         let slots = Slots::new(&shape, selectors.columns(), circuit.circuit().trash().len());
-        let room = quotient::Room::of(&shape);
+        let room = quotient::MemoryAllowance::of(&shape);
         Self {
             phases: circuit.circuit().phases(),
             queries: Queries::new::<S>(circuit, &slots),

@@ -16,7 +16,7 @@ use aureole_ir::Shape;
 use aureole_kernels::{Column, Field, ScalarField, Wiped, jobs, powers};
 
 use self::plan::Job;
-pub(crate) use self::plan::{Plan, Room, Term, Terms};
+pub(crate) use self::plan::{MemoryAllowance, Plan, Term, Terms};
 use crate::{
     Error, Polynomial, ProvingKey, Scalar, Scheme,
     constraints::{CIRCUIT_CHALLENGES, Constraints, Y},
@@ -51,12 +51,12 @@ struct Cosets<'a, S: Scheme> {
 pub(crate) fn plan<S: Scheme>(
     key: &ProvingKey<S>,
     terms: &Terms<Scalar<S>>,
-    room: Room,
+    allowance: MemoryAllowance,
     witnesses: usize,
 ) -> Plan<Scalar<S>> {
     let kept = key.kept_on_coset(key.shape.degree as usize - 2).len();
     terms.plan(&Job {
-        room,
+        allowance,
         k: key.shape.k,
         witnesses,
         own: key.slots.witness()..key.slots.trash.end,
@@ -75,7 +75,7 @@ pub(crate) fn pieces<S: Scheme>(
     let shifts = shifts::<Scalar<S>>(&key.shape);
     let plan = match &key.programs.constraints {
         Constraints::Plain(plan) => plan,
-        Constraints::Planned(terms, room) => &plan(key, terms, *room, witnesses.len()),
+        Constraints::Planned(terms, allowance) => &plan(key, terms, *allowance, witnesses.len()),
     };
     let mut cosets = Cosets {
         of_key,

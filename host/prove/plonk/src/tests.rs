@@ -16,7 +16,7 @@ use crate::{
     Budget, Error, Generators, PointSet, Prover, ProvingKey, Randomness, Scheme, Selectors,
     Transcript,
     constraints::{Constraints, Programs},
-    quotient::{self, Room},
+    quotient::{self, MemoryAllowance},
 };
 
 type F = <Vesta as Curve>::Scalar;
@@ -116,25 +116,25 @@ fn on_threads<T: Send>(threads: usize, work: impl FnOnce() -> T + Send) -> T {
 fn every_plan_keeps_its_room_and_gives_the_proof_of_the_plain_plan() {
     let (sample, generators) = (Sample::new(), generators());
     let selectors = Selectors::new(&sample.circuit);
-    let key_with = |room, budget| {
+    let key_with = |allowance, budget| {
         let mut key = key(&sample, Arc::clone(&generators), budget);
-        key.programs = Programs::new(&sample.circuit, &selectors, &key.slots, room);
+        key.programs = Programs::new(&sample.circuit, &selectors, &key.slots, allowance);
         key
     };
     let plain = key_with(None, 0);
     let expected = [0, 1, 2, 3, 5, 7].map(|count| (count, proof(&plain, &sample, count)));
     let rooms = [(1, 0), (1, 99), (2, 99), (3, 8), (3, 99), (8, 99)];
     for ((witnesses, columns), threads) in rooms.into_iter().zip([1, 3].into_iter().cycle()) {
-        let room = Room { witnesses, columns };
-        let key = key_with(Some(room), 1 << 30);
+        let allowance = MemoryAllowance { witnesses, columns };
+        let key = key_with(Some(allowance), 1 << 30);
         for (count, expected) in expected {
             let found = on_threads(threads, || proof(&key, &sample, count));
-            assert_eq!(found, expected, "{count} witnesses in {room:?}");
+            assert_eq!(found, expected, "{count} witnesses in {allowance:?}");
 
             let Constraints::Planned(terms, _) = &key.programs.constraints else {
                 unreachable!("the key has room");
             };
-            let plan = quotient::plan(&key, terms, room, count);
+            let plan = quotient::plan(&key, terms, allowance, count);
             let taken: usize = plan.cosets_of_outputs().map(|cosets| cosets + 1).sum();
             assert!(taken <= columns + key.shape.degree as usize);
             // The sample does use each way to save work.

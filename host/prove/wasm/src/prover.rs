@@ -9,7 +9,7 @@ use crate::Problem;
 use crate::host::{self, Answer, ask};
 use crate::limits::{K_MAX, MEMORY_BYTES_MAX};
 
-type Private = Witness<Zeroizing<Vec<u8>>>;
+type SecretWitness = Witness<Zeroizing<Vec<u8>>>;
 
 /// The keys of one circuit in a proof system.
 pub trait Keys: Sized {
@@ -138,7 +138,7 @@ fn prove(circuit: &CheckedCircuit, keys: &impl Keys) -> Answer {
 }
 
 /// Has the plugin compute one phase of the witness.
-fn witness(circuit: &CheckedCircuit, request: &[&[u8]]) -> Result<Private, Problem> {
+fn witness(circuit: &CheckedCircuit, request: &[&[u8]]) -> Result<SecretWitness, Problem> {
     let bytes = ask(request).pop().ok_or_else(Problem::protocol)?;
     let witness = Witness::decode(&bytes)?.map_values(Zeroizing::new);
     circuit.check_witness(&witness)?;
@@ -148,7 +148,7 @@ fn witness(circuit: &CheckedCircuit, request: &[&[u8]]) -> Result<Private, Probl
 /// Checks the whole witness for these challenges. Returns it if it has a second phase, and an empty one otherwise.
 fn complete(
     circuit: &CheckedCircuit,
-    first: &Private,
+    first: &SecretWitness,
     drawn: &[FieldElement],
 ) -> Result<Witness, Problem> {
     let phases = circuit.circuit().phases();
@@ -178,7 +178,7 @@ fn complete(
 /// A witness's failures with the names of their regions, if the plugin gives those.
 fn named(
     circuit: &CheckedCircuit,
-    witness: &Private,
+    witness: &SecretWitness,
     drawn: &[FieldElement],
 ) -> Option<Unsatisfied> {
     let regions = Annotations::decode(&ask(&[b"annotate"]).pop()?).ok()?;

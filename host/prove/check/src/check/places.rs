@@ -9,15 +9,15 @@ use crate::{
 
 /// A cell that was read.
 #[derive(Clone, Copy)]
-pub(super) struct Reading {
+pub(super) struct QueriedCell {
     pub(super) column: Column,
     row: u32,
     rotation: i32,
 }
 
-// === impl Reading ===
+// === impl QueriedCell ===
 
-impl Reading {
+impl QueriedCell {
     pub(super) fn new(column: Column, row: u32) -> Self {
         Self {
             column,
@@ -33,10 +33,10 @@ pub(super) fn readings<F: Field>(
     roots: impl IntoIterator<Item = NodeIndex>,
     cells: &Cells<F>,
     row: u32,
-) -> Vec<Reading> {
+) -> Vec<QueriedCell> {
     let queries = program::readings(system, roots).into_iter();
-    let mut readings: Vec<Reading> = queries
-        .map(|(column, rotation)| Reading {
+    let mut readings: Vec<QueriedCell> = queries
+        .map(|(column, rotation)| QueriedCell {
             column,
             row: cells.rotate(row, rotation),
             rotation,
@@ -50,12 +50,12 @@ pub(super) fn readings<F: Field>(
 pub(super) fn describe<F: Field>(
     circuit: &Circuit,
     cells: &Cells<F>,
-    readings: &[Reading],
+    readings: &[QueriedCell],
     values: Values,
 ) -> Vec<Cell> {
     let shown = readings.iter().take(FAILURE_CELLS_MAX);
     let described = shown.map(|reading| {
-        let Reading {
+        let QueriedCell {
             column,
             row,
             rotation,
@@ -97,7 +97,7 @@ pub(super) fn public_input(circuit: &Circuit, column: Column, row: u32) -> Optio
 
 /// The region that holds a row of one of the columns, as halo2's own tool finds it; a region
 /// without columns has selectors only and matches by row.
-pub(super) fn locate(regions: &[Region], row: u32, readings: &[Reading]) -> Option<RegionRow> {
+pub(super) fn locate(regions: &[Region], row: u32, readings: &[QueriedCell]) -> Option<RegionRow> {
     let holds = |region: &&Region| {
         let end = region.first_row.saturating_add(region.rows);
         (region.first_row..end).contains(&row)
@@ -121,5 +121,5 @@ pub(super) fn locate(regions: &[Region], row: u32, readings: &[Reading]) -> Opti
 
 /// The region that holds a cell.
 pub(super) fn locate_cell(regions: &[Region], row: u32, column: Column) -> Option<RegionRow> {
-    locate(regions, row, &[Reading::new(column, row)])
+    locate(regions, row, &[QueriedCell::new(column, row)])
 }

@@ -145,7 +145,7 @@ fn run<F: Field>(
     let noise = cells.with_noise();
     let units = Units::new(circuit.circuit(), &cells)?;
     let classes = Classes::new(circuit, &cells);
-    let scene = Scene {
+    let context = ProbeContext {
         circuit,
         annotations,
         units: &units,
@@ -165,7 +165,7 @@ fn run<F: Field>(
                     probed.unseen += 1;
                     continue;
                 }
-                scene.probe(class, &mut cells, &mut noise, &mut probed);
+                context.probe(class, &mut cells, &mut noise, &mut probed);
                 effort.advance();
             }
             probed
@@ -199,16 +199,16 @@ fn spread<T>(list: &[T]) -> Vec<&T> {
 }
 
 /// What does not change from one class to the next.
-struct Scene<'a, F> {
+struct ProbeContext<'a, F> {
     circuit: &'a CheckedCircuit,
     annotations: &'a Annotations,
     units: &'a Units<F>,
     classes: &'a Classes,
 }
 
-// === impl Scene ===
+// === impl ProbeContext ===
 
-impl<F: Field> Scene<'_, F> {
+impl<F: Field> ProbeContext<'_, F> {
     fn probe(
         &self,
         class: &Class,

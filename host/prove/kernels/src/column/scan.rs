@@ -11,7 +11,7 @@ use crate::{
 
 /// How a row changes the state. Each row is replaced by the state that it finds.
 #[derive(Clone, Copy)]
-enum Rule<F> {
+enum ScanOperation<F> {
     /// `state * row`, from one and from the first row on.
     Product,
     /// `state * x + row`, from zero and from the last row on.
@@ -21,7 +21,7 @@ enum Rule<F> {
 impl<F: Field> Column<F> {
     /// Replaces each row by the product of the rows before it.
     pub fn accumulate_product(&mut self) {
-        self.scan(Rule::Product);
+        self.scan(ScanOperation::Product);
     }
 
     /// Divides the polynomial with these coefficients by `X - root` for each root. Remainders are dropped.
@@ -29,22 +29,22 @@ impl<F: Field> Column<F> {
     pub fn without_roots(&self, roots: &[F]) -> Self {
         let mut quotient = Self::tabulate(self.lanes, self.rows(), |index| self.vectors[index]);
         for root in roots {
-            quotient.scan(Rule::Horner(*root));
+            quotient.scan(ScanOperation::Horner(*root));
         }
         quotient
     }
 
-    fn scan(&mut self, rule: Rule<F>) {
+    fn scan(&mut self, rule: ScanOperation<F>) {
         let (lanes, rows) = (self.lanes, self.rows());
         if rows == 0 || !rows.is_multiple_of(LANES * LANES) {
             return self.scan_row_by_row(rule);
         }
         let (order, x, of_eights) = match rule {
-            Rule::Product => ([0, 1, 2, 3, 4, 5, 6, 7], None, rule),
-            Rule::Horner(x) => (
+            ScanOperation::Product => ([0, 1, 2, 3, 4, 5, 6, 7], None, rule),
+            ScanOperation::Horner(x) => (
                 [7, 6, 5, 4, 3, 2, 1, 0],
                 Some(lanes.splat(x)),
-                Rule::Horner(x.power(LANES)),
+                ScanOperation::Horner(x.power(LANES)),
             ),
         };
         let step = |state: &mut Vector, row: &Vector| {
@@ -84,13 +84,15 @@ impl<F: Field> Column<F> {
         });
     }
 
-    fn scan_row_by_row(&mut self, rule: Rule<F>) {
+    fn scan_row_by_row(&mut self, rule: ScanOperation<F>) {
         use std::mem::replace;
         let mut elements = self.elements();
         let rows = elements.iter_mut();
         match rule {
-            Rule::Product => rows.fold(F::ONE, |state, row| state * replace(row, state)),
-            Rule::Horner(x) => rows.rfold(F::ZERO, |state, row| state * x + replace(row, state)),
+            ScanOperation::Product => rows.fold(F::ONE, |state, row| state * replace(row, state)),
+            ScanOperation::Horner(x) => {
+                rows.rfold(F::ZERO, |state, row| state * x + replace(row, state))
+            }
         };
         self.write(0, &elements);
     }

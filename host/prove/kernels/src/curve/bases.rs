@@ -5,7 +5,7 @@ use std::fmt;
 use super::{
     Affine, Curve,
     batch::{Adder, Point, Points},
-    multiexp::{WINDOW_BITS_MAX, windows},
+    msm::{WINDOW_BITS_MAX, windows},
     runs::Runs,
 };
 use crate::{
@@ -75,7 +75,7 @@ impl TablePlan {
         (self.copies * self.count * self.point_bytes) as u64
     }
 
-    /// The cost of one multiexponentiation: an addition for each digit, and about one and a half for each bucket.
+    /// The cost of one MSM: an addition for each digit, and about one and a half for each bucket.
     fn additions(&self) -> usize {
         self.count * windows(254, self.window_bits)
             + self.windows_per_copy * (3 << self.window_bits) / 4
@@ -128,7 +128,7 @@ impl<C: Curve> Bases<C> {
     }
 
     /// The same points with a table, if a useful one fits the budget. That takes as long as a dozen
-    /// multiexponentiations.
+    /// MSMs.
     #[must_use]
     pub fn with_table(&self, bytes: u64) -> Option<Self> {
         let (lanes, plan) = (self.lanes, TablePlan::of::<C>(self.count, bytes)?);

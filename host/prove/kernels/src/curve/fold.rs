@@ -8,7 +8,7 @@ use std::collections::BinaryHeap;
 use super::{
     Bases, Curve,
     batch::{Adder, Point, Points},
-    multiexp::halves::halves,
+    msm::glv::glv_decompose,
 };
 use crate::{
     Field, Integer,
@@ -50,7 +50,8 @@ impl<C: Curve> Bases<C> {
                     multipliers.push(bit_range(&weight, copy * stride, stride));
                 }
             } else {
-                for (half, by_lambda) in halves::<C>(&weight).into_iter().zip([false, true]) {
+                for (half, by_lambda) in glv_decompose::<C>(&weight).into_iter().zip([false, true])
+                {
                     parts.push((start, by_lambda, half < 0));
                     let size = half.unsigned_abs();
                     multipliers.push([size as u64, (size >> 64) as u64, 0, 0]);

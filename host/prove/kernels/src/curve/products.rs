@@ -1,7 +1,7 @@
 //! Multiplies many points, each by a scalar of its own.
 //!
-//! The curve's endomorphism splits a scalar into two halves that share their doublings (Gallant, Lambert and
-//! Vanstone). Every digit is odd, so all points take the same steps and none is ever the identity.
+//! The GLV decomposition splits a scalar into two halves that share their doublings.
+//! Every digit is odd, so all points take the same steps and none is ever the identity.
 
 use super::{
     Curve,
@@ -29,7 +29,7 @@ pub(super) fn multiply<C: Curve>(
     points: &mut [Points<C::Base>],
     scalars: &[C::Scalar],
 ) -> Option<()> {
-    let halves = halves::<C>(scalars)?;
+    let halves = glv_decompose_odd::<C>(scalars)?;
     let mut adder = Adder::new(lanes, points.len());
     let mut twice = points.to_vec();
     adder.double(&mut twice)?;
@@ -74,7 +74,7 @@ pub(super) fn multiply<C: Curve>(
 ///
 /// `u` and `v` are the remainder of a division by the vectors `(a, -b)` and `(b, a + b)`, which both stand for zero.
 /// They lie within 2^128 of zero, and the windows of `u + 2^129` are the digits of `2 u + 1`.
-fn halves<C: Curve>(scalars: &[C::Scalar]) -> Option<Vec<[Integer; 2]>> {
+fn glv_decompose_odd<C: Curve>(scalars: &[C::Scalar]) -> Option<Vec<[Integer; 2]>> {
     let [a, b] = C::EIGENVALUE.map(element::<C::Scalar>);
     let two = C::Scalar::from(2);
     let (lambda, half) = (a * b.inverse()?, two.inverse()?);

@@ -1,4 +1,4 @@
-//! Sums many lists of points at once. A multiexponentiation is three such steps.
+//! Sums many lists of points at once. An MSM is three such steps.
 
 use std::ops::Range;
 

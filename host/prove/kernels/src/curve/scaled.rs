@@ -7,7 +7,7 @@ use crate::{jobs, lanes::LANES};
 const JOB_POINTS: usize = 1024;
 
 impl<C: Curve> Bases<C> {
-    /// Each point times its factor, without a table. That takes as long as about seven multiexponentiations.
+    /// Each point times its factor, without a table. That takes as long as about seven MSMs.
     ///
     /// Returns `None` for a few tiny factors, such as zero.
     #[must_use]

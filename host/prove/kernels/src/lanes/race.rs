@@ -39,7 +39,7 @@ fn limbs_win_by(mut time: impl FnMut(Arithmetic) -> Duration) -> bool {
     limbs < scalar
 }
 
-/// Times the operations of additions in a multiexponentiation. Of all kernels, they unpack the most for each product.
+/// Times the operations of additions in an MSM. Of all kernels, they unpack the most for each product.
 fn time<F: Coordinate>(arithmetic: Arithmetic) -> Duration {
     let lanes = Lanes::<F>::new(arithmetic);
     let [mut x, mut y, mut factor, mut slope] = [lanes.splat(black_box(-F::UNIT)); 4];

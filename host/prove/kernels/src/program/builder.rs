@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, collections::HashMap, fmt};
 
-use super::{Instruction, Operand, Operation, Program, pairs::Paired};
+use super::{Instruction, Operand, Operation, Program, pairs::PairedExpressions};
 use crate::{Field, Integer};
 
 /// An expression of a [`ProgramBuilder`].
@@ -184,11 +184,11 @@ impl<F: Field> ProgramBuilder<F> {
             let rotation = 0;
             expressions.to_mut()[node.0] = Expression::Cell { column, rotation };
         }
-        let Paired {
+        let PairedExpressions {
             expressions,
             is_uniform,
             outputs,
-        } = Paired::new(&expressions, &self.degrees, outputs);
+        } = PairedExpressions::new(&expressions, &self.degrees, outputs);
         let mut compiler = Compiler::new(&expressions, &is_uniform, &outputs);
         let mut uniform_index = vec![ZERO; expressions.len()];
         for (index, expression) in expressions.iter().enumerate() {
@@ -198,7 +198,7 @@ impl<F: Field> ProgramBuilder<F> {
             if is_uniform[index] {
                 let uniform = &mut compiler.program.uniform;
                 uniform_index[index] = Node(uniform.len());
-                compiler.places[index] = Place::Uniform(uniform.len());
+                compiler.places[index] = ValueLocation::Uniform(uniform.len());
                 uniform.push(expression.map(|value| value, |node| uniform_index[node.0]));
             } else {
                 compiler.emit(Node(index));
@@ -236,7 +236,7 @@ struct Compiler<'a, F> {
     /// For each node, how many operands and outputs have yet to read it.
     uses: Vec<usize>,
     forms: Vec<Form>,
-    places: Vec<Place>,
+    places: Vec<ValueLocation>,
     free_registers: Vec<u32>,
     program: Program<F>,
 }
@@ -253,7 +253,7 @@ enum Form {
 
 /// Where a node's value is.
 #[derive(Clone, Copy)]
-enum Place {
+enum ValueLocation {
     /// Among the uniform values, and not yet a constant of an instruction.
     Uniform(usize),
     At(Operand),
@@ -290,7 +290,7 @@ impl<'a, F: Field> Compiler<'a, F> {
             expressions,
             uses,
             forms,
-            places: vec![Place::Uniform(0); expressions.len()],
+            places: vec![ValueLocation::Uniform(0); expressions.len()],
             free_registers: Vec::new(),
             program: Program {
                 uniform: Vec::new(),
@@ -308,7 +308,7 @@ impl<'a, F: Field> Compiler<'a, F> {
         if let Expression::Cell { column, rotation } = expression {
             self.program.columns.push(column);
             if rotation == 0 {
-                self.places[node.0] = Place::At(Operand::Column(column as u32));
+                self.places[node.0] = ValueLocation::At(Operand::Column(column as u32));
                 return;
             }
         }
@@ -335,7 +335,7 @@ impl<'a, F: Field> Compiler<'a, F> {
             Expression::Mul(a, b) => Operation::Mul(self.pair(a, b)),
             Expression::Constant(_) | Expression::Parameter(_) => return,
         };
-        self.places[node.0] = Place::At(Operand::Register(register));
+        self.places[node.0] = ValueLocation::At(Operand::Register(register));
         let register = register as usize;
         self.program.instructions.push(Instruction {
             operation,
@@ -350,13 +350,13 @@ impl<'a, F: Field> Compiler<'a, F> {
     /// Counts one use of a node. After the last, its register is free.
     fn operand(&mut self, node: Node) -> Operand {
         let operand = match self.places[node.0] {
-            Place::At(operand) => operand,
-            Place::Uniform(index) => {
+            ValueLocation::At(operand) => operand,
+            ValueLocation::Uniform(index) => {
                 self.program.constants.push(index);
                 Operand::Constant(self.program.constants.len() as u32 - 1)
             }
         };
-        self.places[node.0] = Place::At(operand);
+        self.places[node.0] = ValueLocation::At(operand);
         self.uses[node.0] -= 1;
         if let (Operand::Register(register), 0) = (operand, self.uses[node.0]) {
             self.free_registers.push(register);

@@ -28,7 +28,7 @@ pub struct Summed<F> {
 
 /// What is known of a node before the copies are made. Prices are in hundredths of a multiplication.
 #[derive(Clone, Copy, Default)]
-struct Facts {
+struct NodeCosts {
     /// Its degree in the own columns, or two for any higher degree.
     own_degree: u8,
     /// The price of its weighted value, if its plain value is computed too.
@@ -39,7 +39,7 @@ struct Facts {
 
 /// Which values of a node are computed, and how.
 #[derive(Clone, Copy, Default)]
-struct Needs {
+struct NeededValues {
     /// Its value in each copy.
     plain: bool,
     /// That value times the copy's weight.
@@ -115,8 +115,8 @@ impl<F: Field> ProgramBuilder<F> {
         }
     }
 
-    fn facts(&self, outputs: &[Node], own: &Range<usize>) -> Vec<Facts> {
-        let (uses, mut all) = (self.uses(outputs), Vec::<Facts>::new());
+    fn facts(&self, outputs: &[Node], own: &Range<usize>) -> Vec<NodeCosts> {
+        let (uses, mut all) = (self.uses(outputs), Vec::<NodeCosts>::new());
         for (index, expression) in self.expressions.iter().enumerate() {
             let (own_degree, beside_plain, alone) = match *expression {
                 _ if self.degrees[index] == 0 => (0, 0, 0),
@@ -135,7 +135,7 @@ impl<F: Field> ProgramBuilder<F> {
                 _ => (0, PRODUCT, PRODUCT),
             };
             let beside_plain = beside_plain.min(PRODUCT);
-            all.push(Facts {
+            all.push(NodeCosts {
                 own_degree,
                 beside_plain,
                 likely: match uses[index] {
@@ -149,9 +149,9 @@ impl<F: Field> ProgramBuilder<F> {
     }
 
     /// Goes from the outputs to the cells, so all readers of a node have asked before it is decided.
-    fn needs(&self, outputs: &[Node], facts: &[Facts]) -> Vec<Needs> {
+    fn needs(&self, outputs: &[Node], facts: &[NodeCosts]) -> Vec<NeededValues> {
         let asked = Some(Source::Itself);
-        let mut all = vec![Needs::default(); facts.len()];
+        let mut all = vec![NeededValues::default(); facts.len()];
         outputs.iter().for_each(|node| all[node.0].sum = asked);
         for (index, expression) in self.expressions.iter().enumerate().rev() {
             let (mut needs, own) = (all[index], facts[index]);

@@ -4,7 +4,7 @@ use super::builder::{Expression, Node, ZERO, uses};
 use crate::Field;
 
 /// Expressions in which each node follows its operands.
-pub(super) struct Paired<F> {
+pub(super) struct PairedExpressions<F> {
     pub(super) expressions: Vec<Expression<F>>,
     /// For each node, whether it is the same on every row.
     pub(super) is_uniform: Vec<bool>,
@@ -13,13 +13,13 @@ pub(super) struct Paired<F> {
 
 /// A sum that is still open. Each part comes with whether it is negated.
 #[derive(Clone, Copy, Default)]
-struct Open {
+struct PartialSum {
     sum: Option<(Node, bool)>,
     /// The factors of a product that waits for a partner.
     product: Option<([Node; 2], bool)>,
 }
 
-impl Open {
+impl PartialSum {
     fn of(node: Node) -> Self {
         Self {
             sum: (node != ZERO).then_some((node, false)),
@@ -35,7 +35,7 @@ impl Open {
     }
 }
 
-impl<F: Field> Paired<F> {
+impl<F: Field> PairedExpressions<F> {
     /// Keeps the order of the nodes, and drops those that the outputs do not need.
     pub(super) fn new(expressions: &[Expression<F>], degrees: &[u32], outputs: &[Node]) -> Self {
         let (uses, mut is_summand) = (uses(expressions, outputs), vec![false; expressions.len()]);
@@ -51,33 +51,34 @@ impl<F: Field> Paired<F> {
             outputs: Vec::new(),
         };
         // A node stays open only if a sum is its one reader.
-        let mut all = vec![Open::default(); expressions.len()];
-        let closed = |all: &[Open], node: Node| all[node.0].sum.map_or(ZERO, |(node, _)| node);
+        let mut all = vec![PartialSum::default(); expressions.len()];
+        let closed =
+            |all: &[PartialSum], node: Node| all[node.0].sum.map_or(ZERO, |(node, _)| node);
         for index in needed() {
             let open = match expressions[index] {
-                Expression::Mul(a, b) if degrees[index] > 0 => Open {
+                Expression::Mul(a, b) if degrees[index] > 0 => PartialSum {
                     sum: None,
                     product: Some(([closed(&all, a), closed(&all, b)], false)),
                 },
                 Expression::Add(a, b) => new.joined(all[a.0], all[b.0]),
                 Expression::Sub(a, b) => new.joined(all[a.0], all[b.0].negated()),
-                other => Open::of(new.push(other.map(|it| it, |node| closed(&all, node)))),
+                other => PartialSum::of(new.push(other.map(|it| it, |node| closed(&all, node)))),
             };
             all[index] = match uses[index] == 1 && is_summand[index] {
                 true => open,
-                false => Open::of(new.close(open)),
+                false => PartialSum::of(new.close(open)),
             };
         }
         new.outputs = outputs.iter().map(|node| closed(&all, *node)).collect();
         new
     }
 
-    fn joined(&mut self, first: Open, second: Open) -> Open {
+    fn joined(&mut self, first: PartialSum, second: PartialSum) -> PartialSum {
         let sum = self.add(first.sum, second.sum);
         let (Some((left, sign)), Some((mut right, other_sign))) = (first.product, second.product)
         else {
             let product = first.product.or(second.product);
-            return Open { sum, product };
+            return PartialSum { sum, product };
         };
         if sign != other_sign {
             // A uniform factor is negated once for all rows.
@@ -86,13 +87,13 @@ impl<F: Field> Paired<F> {
         }
         let [left, right] = [left, right].map(|[a, b]| self.push(Expression::Mul(a, b)));
         let pair = self.push(Expression::Add(left, right));
-        Open {
+        PartialSum {
             sum: self.add(sum, Some((pair, sign))),
             product: None,
         }
     }
 
-    fn close(&mut self, open: Open) -> Node {
+    fn close(&mut self, open: PartialSum) -> Node {
         let product = (open.product).map(|([a, b], sign)| (self.push(Expression::Mul(a, b)), sign));
         match self.add(open.sum, product) {
             None => ZERO,

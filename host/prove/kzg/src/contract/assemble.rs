@@ -5,7 +5,7 @@
 
 use std::iter::Peekable;
 
-use super::yul::{Expression, Program, Words};
+use super::yul::{Expression, Program, Tokens};
 
 const EQ: u8 = 0x14;
 const ISZERO: u8 = 0x15;
@@ -22,7 +22,7 @@ const INVALID: u8 = 0xfe;
 const TABLE: usize = 0;
 
 struct Assembler<'a> {
-    words: Peekable<Words<'a>>,
+    words: Peekable<Tokens<'a>>,
     code: Vec<u8>,
     /// Bytes of an address in the code.
     width: usize,
@@ -40,7 +40,7 @@ pub(super) fn bytecode(program: &Program) -> Option<Vec<u8>> {
     // Addresses are as short as the code's size allows.
     (2..=4).find_map(|width| {
         let mut assembler = Assembler {
-            words: Words(&program.code).peekable(),
+            words: Tokens(&program.code).peekable(),
             code: Vec::new(),
             width,
             labels: vec![0],
@@ -226,14 +226,14 @@ impl<'a> Assembler<'a> {
     }
 
     /// Skips a block without inner blocks, whose code belongs further down, and returns where it begins.
-    fn skip_block(&mut self) -> Option<Peekable<Words<'a>>> {
+    fn skip_block(&mut self) -> Option<Peekable<Tokens<'a>>> {
         let start = self.words.clone();
         self.take("{")?;
         let brace = self.words.find(|word| matches!(*word, "{" | "}"))?;
         (brace == "}").then_some(start)
     }
 
-    fn skipped_block(&mut self, start: Peekable<Words<'a>>) -> Option<()> {
+    fn skipped_block(&mut self, start: Peekable<Tokens<'a>>) -> Option<()> {
         let rest = std::mem::replace(&mut self.words, start);
         self.block()?;
         self.words = rest;

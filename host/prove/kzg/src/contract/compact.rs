@@ -9,7 +9,7 @@ use std::{collections::HashMap, iter::Peekable};
 use super::{
     LEAVE,
     cost::Cost,
-    yul::{Expression, Program, Words},
+    yul::{Expression, Program, Tokens},
 };
 
 /// Ends the last statement that reads a point from the calldata.
@@ -96,7 +96,7 @@ const DECODE: &str = "let step := mload(at) let a := and(shr(237, step), 0x7ffe0
 
 /// Turns statements into instructions.
 struct Compiler<'a> {
-    words: Peekable<Words<'a>>,
+    words: Peekable<Tokens<'a>>,
     steps: Vec<(Operation, u32, u32)>,
     /// The word that the next result goes to, if it is known.
     to: Option<u32>,
@@ -213,7 +213,7 @@ impl Operation {
 impl<'a> Compiler<'a> {
     fn new(high: u32) -> Self {
         Self {
-            words: Words("").peekable(),
+            words: Tokens("").peekable(),
             steps: Vec::new(),
             to: None,
             high,
@@ -225,7 +225,7 @@ impl<'a> Compiler<'a> {
     }
 
     fn compile(&mut self, code: &'a str) -> Option<()> {
-        self.words = Words(code).peekable();
+        self.words = Tokens(code).peekable();
         while self.words.peek().is_some() {
             self.statement()?;
         }

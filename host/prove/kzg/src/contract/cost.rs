@@ -3,7 +3,7 @@
 //! The code is nearly straight-line and compiled without an optimiser, so each word of it has a known size
 //! and price.
 
-use super::yul::Words;
+use super::yul::Tokens;
 
 /// Gas of a transaction before anything is done.
 const TRANSACTION_GAS: u64 = 21_000;
@@ -64,7 +64,7 @@ impl Cost {
         let (mut cost, mut memory_bytes) = (Self::default(), 0);
         // Of each open block: they leave the stack with it.
         let mut variables: Vec<u64> = Vec::new();
-        let mut words = Words(body).peekable();
+        let mut words = Tokens(body).peekable();
         let mut before = ["", ""];
         while let Some(word) = words.next() {
             match word {

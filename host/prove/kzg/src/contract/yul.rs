@@ -13,7 +13,7 @@ pub(super) struct Program {
 
 /// Names, numbers, `:=` and single marks.
 #[derive(Clone, Debug)]
-pub(super) struct Words<'a>(pub(super) &'a str);
+pub(super) struct Tokens<'a>(pub(super) &'a str);
 
 /// An expression of the generated code.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,7 +55,7 @@ impl Program {
 
 impl<'a> Expression<'a> {
     /// Reads one expression. A name may stand in quotes.
-    pub(super) fn read(words: &mut Peekable<Words<'a>>) -> Option<Self> {
+    pub(super) fn read(words: &mut Peekable<Tokens<'a>>) -> Option<Self> {
         words.next_if_eq(&"\"");
         let word = words.next()?;
         words.next_if_eq(&"\"");
@@ -70,7 +70,7 @@ impl<'a> Expression<'a> {
     }
 
     /// Reads a list in parentheses.
-    pub(super) fn arguments(words: &mut Peekable<Words<'a>>) -> Option<Vec<Self>> {
+    pub(super) fn arguments(words: &mut Peekable<Tokens<'a>>) -> Option<Vec<Self>> {
         words.next_if_eq(&"(")?;
         let mut arguments = Vec::new();
         while words.next_if_eq(&")").is_none() {
@@ -81,9 +81,9 @@ impl<'a> Expression<'a> {
     }
 }
 
-// === impl Words ===
+// === impl Tokens ===
 
-impl<'a> Iterator for Words<'a> {
+impl<'a> Iterator for Tokens<'a> {
     type Item = &'a str;
 
     fn next(&mut self) -> Option<&'a str> {

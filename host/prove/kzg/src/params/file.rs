@@ -22,12 +22,12 @@ use crate::{K_MAX, ParamsFault};
 /// A file whose sizes are checked.
 pub(super) struct ParamsFile<R> {
     reader: R,
-    places: Places,
+    places: PointOffsets,
     pub(super) ceremony: CeremonyName,
 }
 
 /// Where the points of a file begin.
-pub(super) struct Places {
+pub(super) struct PointOffsets {
     /// The file has 2^k powers.
     pub(super) k: u32,
     pub(super) g1: u64,

@@ -1,7 +1,7 @@
 //! halo2's own form: k, 2^k powers, 2^k points for evaluations, and the two of the second group.
 
 use super::{
-    file::{Form, Places},
+    file::{Form, PointOffsets},
     points::{G1_BYTES, G2_BYTES},
 };
 use crate::ParamsFault;
@@ -12,7 +12,7 @@ const HEADER_BYTES: u64 = 4;
 const K_MAX: u32 = 28;
 
 /// Finds the points of a file that begins with the number `found`.
-pub(super) fn places(found: u32, length: u64) -> Result<Places, ParamsFault> {
+pub(super) fn places(found: u32, length: u64) -> Result<PointOffsets, ParamsFault> {
     if !(1..=K_MAX).contains(&found) {
         return Err(ParamsFault::Unknown);
     }
@@ -26,7 +26,7 @@ pub(super) fn places(found: u32, length: u64) -> Result<Places, ParamsFault> {
             false => ParamsFault::Unknown,
         });
     }
-    Ok(Places {
+    Ok(PointOffsets {
         k: found,
         g1: HEADER_BYTES,
         g2: length - G2_BYTES * 2,

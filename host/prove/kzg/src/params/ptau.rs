@@ -10,7 +10,7 @@ use halo2_axiom::halo2curves::bn256::G1Affine;
 
 use super::{
     at,
-    file::{Form, Places},
+    file::{Form, PointOffsets},
     points::{G1_BYTES, G2_BYTES, read_g1},
 };
 use crate::{
@@ -49,7 +49,10 @@ pub(super) fn evaluations(
 }
 
 /// Finds the power and the points, and holds every length to the file's own.
-pub(super) fn places(file: &mut (impl Read + Seek), length: u64) -> Result<Places, ParamsFault> {
+pub(super) fn places(
+    file: &mut (impl Read + Seek),
+    length: u64,
+) -> Result<PointOffsets, ParamsFault> {
     let within = |end: u64| match end <= length {
         true => Ok(()),
         false => Err(ParamsFault::Cut {
@@ -90,7 +93,7 @@ pub(super) fn places(file: &mut (impl Read + Seek), length: u64) -> Result<Place
         return Err(ParamsFault::Unknown);
     }
     let evaluations = prepared.and_then(|(body, bytes)| (bytes >= g1.1).then_some(body));
-    Ok(Places {
+    Ok(PointOffsets {
         k: power,
         g1: g1.0,
         g2: g2.0,

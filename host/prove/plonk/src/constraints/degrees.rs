@@ -5,32 +5,33 @@ use std::collections::BTreeMap;
 use aureole_ir::{Expression, NodeIndex};
 use aureole_kernels::ScalarField;
 
-use super::{Body, Compiler, Placed};
+use super::{Body, Compiler, ConstraintInPart};
 
 impl<F: ScalarField> Compiler<'_, F> {
     /// For each constraint, the number of cosets that determine its quotient: one less than its degree.
     ///
     /// Selectors that share a column are multiplied together, so all their constraints get the highest number.
-    pub(super) fn cosets(&self, constraints: &[Placed]) -> Vec<usize> {
+    pub(super) fn cosets(&self, constraints: &[ConstraintInPart]) -> Vec<usize> {
         let (degrees, most) = (self.degrees(), self.circuit.shape().degree as usize - 1);
-        let own = |(_, (switch, body)): &Placed| {
-            let of_switch = self.builder.degree(switch.column) * switch.sharers as usize;
+        let own = |(_, (selector_factor, body)): &ConstraintInPart| {
+            let of_selector =
+                self.builder.degree(selector_factor.column) * selector_factor.sharers as usize;
             let degree = match *body {
-                Body::Expression(node) => of_switch.saturating_add(degrees[node as usize]),
-                Body::WithoutSwitch(node) => degrees[node as usize],
-                Body::Built(node) => of_switch.saturating_add(self.builder.degree(node)),
+                Body::Expression(node) => of_selector.saturating_add(degrees[node as usize]),
+                Body::WithoutSelector(node) => degrees[node as usize],
+                Body::Built(node) => of_selector.saturating_add(self.builder.degree(node)),
             };
             degree.saturating_sub(1).clamp(1, most)
         };
         let mut of_shared = BTreeMap::new();
-        for constraint @ (_, (switch, _)) in constraints {
-            if switch.sharers > 1 {
-                let highest = of_shared.entry(switch.column).or_insert(0);
+        for constraint @ (_, (selector_factor, _)) in constraints {
+            if selector_factor.sharers > 1 {
+                let highest = of_shared.entry(selector_factor.column).or_insert(0);
                 *highest = own(constraint).max(*highest);
             }
         }
-        let cosets = |constraint @ (_, (switch, _)): &Placed| {
-            own(constraint).max(of_shared.get(&switch.column).copied().unwrap_or(0))
+        let cosets = |constraint @ (_, (selector_factor, _)): &ConstraintInPart| {
+            own(constraint).max(of_shared.get(&selector_factor.column).copied().unwrap_or(0))
         };
         constraints.iter().map(cosets).collect()
     }

@@ -1,11 +1,11 @@
-//! Adds constraints, each times its switch and its power of y, with few multiplications.
+//! Adds constraints, each times its selector and its power of y, with few multiplications.
 
 use std::collections::BTreeMap;
 
 use aureole_ir::{Expression, NodeIndex};
 use aureole_kernels::{Field, Integer, Node, ScalarField};
 
-use super::{Body, Compiler, Switch};
+use super::{Body, Compiler, SelectorFactor};
 
 /// Bodies with their powers of y, the lowest first.
 type Weighted = Vec<(usize, Body)>;
@@ -16,15 +16,21 @@ type Term<F> = (Body, usize, F);
 /// A polynomial in y: its powers, each with its coefficient in Montgomery form.
 type Weight = Vec<(usize, Integer)>;
 
-/// Constraints by their switch's column and its sharers, and then by the switch's root.
+/// Constraints by their selector's column and its sharers, and then by the selector's root.
 #[derive(Default)]
 pub(super) struct Sum(BTreeMap<(Node, u64), BTreeMap<u64, Weighted>>);
 
 impl Sum {
     /// Powers must ascend.
-    pub(super) fn push(&mut self, switch: Switch, power: usize, body: Body) {
-        let by_root = self.0.entry((switch.column, switch.sharers)).or_default();
-        by_root.entry(switch.root).or_default().push((power, body));
+    pub(super) fn push(&mut self, selector_factor: SelectorFactor, power: usize, body: Body) {
+        let by_root = self
+            .0
+            .entry((selector_factor.column, selector_factor.sharers))
+            .or_default();
+        by_root
+            .entry(selector_factor.root)
+            .or_default()
+            .push((power, body));
     }
 }
 
@@ -82,7 +88,7 @@ impl<F: ScalarField> Compiler<'_, F> {
         numerator
     }
 
-    /// The sum of one switch's bodies, each times its power of y.
+    /// The sum of one selector's bodies, each times its power of y.
     ///
     /// The lowest power is applied last, so a gate that a circuit has twice is computed once. If it takes fewer
     /// multiplications, the constants in the bodies go into the weights, and each value is multiplied once for all.

@@ -64,14 +64,14 @@ pub(crate) struct Plan<F> {
 
 /// The memory that the plans of a circuit may add to a proof.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Room {
+pub(crate) struct MemoryAllowance {
     /// The most witnesses in a group.
     pub(crate) witnesses: usize,
     /// The most columns for sums of a low degree and for extrapolated nodes.
     pub(crate) columns: usize,
 }
 
-impl Room {
+impl MemoryAllowance {
     /// `None` for a circuit whose proofs all follow the [plain plan](Terms::plain).
     pub(crate) fn of(shape: &Shape) -> Option<Self> {
         let (columns, of_witness) = (CELLS >> shape.k, Columns::of(shape).of_witness as usize);
@@ -91,7 +91,7 @@ impl Room {
 
 /// What a plan must know of a proof.
 pub(crate) struct Job<'a> {
-    pub(crate) room: Room,
+    pub(crate) allowance: MemoryAllowance,
     pub(crate) k: u32,
     pub(crate) witnesses: usize,
     /// The slots of a witness.
@@ -110,7 +110,7 @@ impl<F: ScalarField> Terms<F> {
 
     /// The fastest plan that the estimates find.
     pub(crate) fn plan(&self, job: &Job<'_>) -> Plan<F> {
-        let group = job.room.group(job.witnesses);
+        let group = job.allowance.group(job.witnesses);
         let nodes = Vec::from_iter(self.list.iter().map(|term| term.node));
         let (builder, nodes, linear) = if group == 1 {
             (self.builder.clone(), nodes, Vec::new())
@@ -131,7 +131,7 @@ impl<F: ScalarField> Terms<F> {
         // An extrapolated node is computed by one program. With several groups, its values must add up.
         if terms.list.iter().all(|term| term.part == 0) {
             let candidates = (job.witnesses > group).then_some(&linear[..]);
-            let (outputs, columns) = (terms.outputs(&sums), job.room.columns - added(&sums));
+            let (outputs, columns) = (terms.outputs(&sums), job.allowance.columns - added(&sums));
             extrapolated = (terms.builder).extrapolated(&outputs, candidates, transform, columns);
         }
         let first_extrapolated = job.own.start + group * job.own.len();
@@ -154,7 +154,7 @@ impl<F: ScalarField> Terms<F> {
             let priced = merged.map(|sums| (price(&sums), sums));
             match priced.min_by(|a, b| a.0.total_cmp(&b.0)) {
                 Some((lowest, merged))
-                    if lowest <= price(&sums) || added(&sums) > job.room.columns =>
+                    if lowest <= price(&sums) || added(&sums) > job.allowance.columns =>
                 {
                     sums = merged;
                 }

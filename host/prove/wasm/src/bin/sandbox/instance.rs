@@ -12,9 +12,9 @@ unsafe extern "C" {
 }
 
 /// JavaScript makes a new instance for each request to this module.
-pub(crate) struct Hosted;
+pub(crate) struct JsInstance;
 
-impl Instance for Hosted {
+impl Instance for JsInstance {
     fn call(&mut self, export: &str, arguments: &[u32]) -> Result<u32, Error> {
         let answer = ask(&[b"call", export.as_bytes(), &json(&arguments)]);
         let text = |at: usize| parse::<String>(answer.get(at)?).ok();

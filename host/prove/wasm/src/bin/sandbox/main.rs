@@ -11,7 +11,7 @@ use aureole_schema::{Mismatch, Schema};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-use self::instance::Hosted;
+use self::instance::JsInstance;
 
 /// The member of the parameters that names a ceremony. The plugin never sees it.
 const CEREMONY: &str = "$ceremony";
@@ -56,7 +56,7 @@ impl Sandbox {
                 module
             }
             ([b"describe"], Some(plugin), _) => {
-                let description = plugin.describe(&mut Hosted).map_err(failed)?;
+                let description = plugin.describe(&mut JsInstance).map_err(failed)?;
                 let schema = compile("input_schema", &description.input_schema)?;
                 json(&self.described.insert((description, schema)).0)
             }
@@ -66,7 +66,7 @@ impl Sandbox {
             }
             ([b"circuit"], Some(plugin), Some((description, _))) => {
                 let mut circuit = plugin
-                    .circuit(&mut Hosted, description, &params)
+                    .circuit(&mut JsInstance, description, &params)
                     .map_err(failed)?;
                 if let Some(name) = self.ceremony.as_ref().filter(|it| *it != DEFAULT_CEREMONY) {
                     circuit.ceremony = Some(name.clone());
@@ -88,12 +88,12 @@ impl Sandbox {
             ([b"witness", input, challenges @ ..], Some(plugin), _) => {
                 let (input, challenges) = (parse::<String>(input)?, challenges.first().copied());
                 let witness = plugin
-                    .witness(&mut Hosted, &params, &input, challenges)
+                    .witness(&mut JsInstance, &params, &input, challenges)
                     .map_err(failed)?;
                 return Ok(vec![witness.encode(), witness.public_inputs]);
             }
             ([b"annotate"], Some(plugin), _) => plugin
-                .annotate(&mut Hosted, &params)
+                .annotate(&mut JsInstance, &params)
                 .map_err(failed)?
                 .encode(),
             ([b"calldata", proof, values @ ..], ..) => {

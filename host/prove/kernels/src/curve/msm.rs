@@ -1,4 +1,4 @@
-//! Pippenger's bucket method, with signed digits and affine additions.
+//! Multi-scalar multiplication (MSM) by Pippenger's bucket method, with signed digits and affine additions.
 //!
 //! With windows of c bits, and `B[w][d]` the sum of the points whose scalar has the digit d in window w:
 //!
@@ -8,13 +8,13 @@
 //!
 //! A zero costs nothing, a small value or its negative only its digits, and a repeated value one addition.
 
-pub(super) mod halves;
+pub(super) mod glv;
 mod sort;
 mod terms;
 
 use std::ops::Range;
 
-use self::{halves::HALF_BITS, sort::Buckets, terms::Terms};
+use self::{glv::HALF_BITS, sort::Buckets, terms::Terms};
 use super::{Bases, Curve, Jacobian, batch::Point, runs::Runs};
 use crate::{Column, Field, Integer, Wiped, jobs, lanes::LANES};
 
@@ -27,14 +27,14 @@ const JOB_DIGITS: [usize; 2] = [1 << 10, 1 << 16];
 /// The same for the terms that a job reads. Repeated values are found within a job.
 const JOB_TERMS: [usize; 2] = [1 << 8, 1 << 16];
 
-/// Repeated values get a second multiexponentiation if it spares so many terms: it has 255 doublings of its own.
+/// Repeated values get a second MSM if it spares so many terms: it has 255 doublings of its own.
 const SPARED_TERMS_MIN: usize = 256;
 
-/// The most points whose scalars are split into halves. That takes two copies of the points, and gains less for more.
-const HALVED_POINTS_MAX: usize = 3000;
+/// The most points whose scalars get a GLV decomposition. That takes two copies of the points, and gains less for more.
+const GLV_POINTS_MAX: usize = 3000;
 
 /// The same for coordinates of 381 bits. Their additions take twice as long, so the copies still pay.
-const WIDE_HALVED_POINTS_MAX: usize = 1 << 14;
+const WIDE_GLV_POINTS_MAX: usize = 1 << 14;
 
 /// How many signed digits a magnitude of so many bits has.
 pub(super) fn windows(bits: usize, window_bits: usize) -> usize {
@@ -42,7 +42,7 @@ pub(super) fn windows(bits: usize, window_bits: usize) -> usize {
 }
 
 impl<C: Curve> Bases<C> {
-    /// The sum of the points with these indices, each times its scalar. Scalars are below the prime.
+    /// An MSM: the sum of the points with these indices, each times its scalar. Scalars are below the prime.
     pub fn multiexp(&self, scalars: impl Iterator<Item = (usize, Integer)>) -> Jacobian<C::Base> {
         let scalars = Wiped(scalars.collect());
         self.multiexp_of(scalars.len(), &|index| scalars[index])
@@ -54,7 +54,7 @@ impl<C: Curve> Bases<C> {
         count: usize,
         term: &(dyn Fn(usize) -> (usize, Integer) + Sync),
     ) -> Jacobian<C::Base> {
-        self.sum_scalars(count, &|range, terms| {
+        self.msm_of_scalars(count, &|range, terms| {
             range.for_each(|index| terms.push_scalar(C::Scalar::PRIME, term(index)));
         })
     }
@@ -66,7 +66,7 @@ impl<C: Curve> Bases<C> {
         column: &Column<C::Scalar>,
         blind: Option<C::Scalar>,
     ) -> Jacobian<C::Base> {
-        self.sum_scalars(column.rows(), &|rows, terms| {
+        self.msm_of_scalars(column.rows(), &|rows, terms| {
             let mut push = |term| terms.push_scalar(C::Scalar::PRIME, term);
             for row in rows.clone().step_by(LANES) {
                 (row..)
@@ -80,7 +80,7 @@ impl<C: Curve> Bases<C> {
     }
 
     /// `read` adds the terms of a range that begins at a whole vector, and at most one more.
-    fn sum_scalars(
+    fn msm_of_scalars(
         &self,
         count: usize,
         read: &(dyn Fn(Range<usize>, &mut Terms) + Sync),
@@ -94,7 +94,7 @@ impl<C: Curve> Bases<C> {
                 (terms, repeats)
             });
         if repeats.iter().map(|it| it.spared()).sum::<usize>() < SPARED_TERMS_MIN {
-            return self.sum_terms(lists);
+            return self.msm_of_terms(lists);
         }
 
         // The points of a repeated value are added first, and their sum is multiplied.
@@ -115,12 +115,12 @@ impl<C: Curve> Bases<C> {
         }
         let sums = Self::plain(self.lanes, sums);
         let both = [(self, lists), (&sums, vec![merged])];
-        let both: Vec<_> = jobs::map(both, |(bases, lists)| bases.sum_terms(lists));
+        let both: Vec<_> = jobs::map(both, |(bases, lists)| bases.msm_of_terms(lists));
         both[0] + both[1]
     }
 
     /// Cuts the work by sets of buckets, and each set into parts if that gives too few or too large jobs.
-    fn sum_terms(&self, lists: Vec<Terms>) -> Jacobian<C::Base> {
+    fn msm_of_terms(&self, lists: Vec<Terms>) -> Jacobian<C::Base> {
         // How many terms have at least so many bits.
         let mut at_least = [0_usize; 257];
         for bits in (0..256).rev() {
@@ -131,13 +131,13 @@ impl<C: Curve> Bases<C> {
             return Jacobian::default();
         };
         let has_long_terms = at_least[3 * HALF_BITS / 2] > self.count / 16;
-        let halved_max = match size_of::<C::Base>() > size_of::<Integer>() {
-            true => WIDE_HALVED_POINTS_MAX,
-            false => HALVED_POINTS_MAX,
+        let glv_max = match size_of::<C::Base>() > size_of::<Integer>() {
+            true => WIDE_GLV_POINTS_MAX,
+            false => GLV_POINTS_MAX,
         };
-        if self.table.is_none() && self.count <= halved_max && has_long_terms {
-            let (bases, lists) = self.halved(lists);
-            return bases.sum_terms(lists);
+        if self.table.is_none() && self.count <= glv_max && has_long_terms {
+            let (bases, lists) = self.glv_split(lists);
+            return bases.msm_of_terms(lists);
         }
         let (window_bits, per_copy) = match self.table {
             Some(plan) => (plan.window_bits, plan.windows_per_copy),
@@ -160,12 +160,12 @@ impl<C: Curve> Bases<C> {
                 count: self.count,
                 part_bits: (parts.ilog2() as usize).min(window_bits - 1),
             };
-            let dealt: Vec<_> = jobs::map(&lists, |terms| buckets.deal(terms));
+            let bucketed: Vec<_> = jobs::map(&lists, |terms| buckets.bucket_digits(terms));
             let sums: Vec<_> = jobs::map(0..1 << buckets.part_bits, |part| {
-                let sums = buckets.runs(&dealt, part).sum(self.lanes, &self.points);
-                self.weigh(&buckets, part, &sums)
+                let sums = buckets.runs(&bucketed, part).sum(self.lanes, &self.points);
+                self.reduce_buckets(&buckets, part, &sums)
             });
-            wipe(dealt, digits);
+            wipe(bucketed, digits);
             sums.into_iter().fold(Jacobian::default(), |a, b| a + b)
         });
         wipe(lists, digits);
@@ -178,7 +178,12 @@ impl<C: Curve> Bases<C> {
     ///
     /// Its bucket q has the digit `q * 2^part_bits + part + 1`. So the sum of a set follows, by doubling and adding,
     /// from the sum of all its buckets and the sums of those whose q has a certain bit.
-    fn weigh(&self, buckets: &Buckets, part: usize, sums: &[Point<C::Base>]) -> Jacobian<C::Base> {
+    fn reduce_buckets(
+        &self,
+        buckets: &Buckets,
+        part: usize,
+        sums: &[Point<C::Base>],
+    ) -> Jacobian<C::Base> {
         let own_bits = buckets.own_bits();
         let by_bit = Point::unpack_all(self.lanes, &self.sum_by_bit(sums, own_bits));
         let mut sum = Jacobian::default();
@@ -234,7 +239,7 @@ impl<C: Curve> Bases<C> {
     }
 }
 
-/// Drops the lists of a multiexponentiation of so many digits. Few are wiped faster than threads wake up.
+/// Drops the lists of an MSM of so many digits. Few are wiped faster than threads wake up.
 fn wipe<T: Send>(lists: Vec<T>, digits: usize) {
     if digits > JOB_DIGITS[1] {
         jobs::each(lists, drop);

@@ -1,4 +1,4 @@
-//! Splits each scalar into two halves by the curve's endomorphism (Gallant, Lambert and Vanstone).
+//! GLV decomposition (Gallant, Lambert and Vanstone): the curve's endomorphism splits each scalar into two halves.
 //!
 //! `s P = u P + v (lambda P)`, and `lambda P` takes one multiplication. Twice the terms of half the length have half
 //! the windows, so they need half the doublings and can afford more buckets.
@@ -20,7 +20,7 @@ const FRACTION_BITS: usize = 320;
 
 impl<C: Curve> Bases<C> {
     /// The points followed by their multiples by lambda, and the terms for those. There must be no table.
-    pub(super) fn halved(&self, lists: Vec<Terms>) -> (Self, Vec<Terms>) {
+    pub(super) fn glv_split(&self, lists: Vec<Terms>) -> (Self, Vec<Terms>) {
         let (lanes, cube_root) = (self.lanes, self.lanes.splat(C::CUBE_ROOT));
         let mut points = Vec::with_capacity(2 * self.count);
         points.extend(&self.points);
@@ -36,7 +36,7 @@ impl<C: Curve> Bases<C> {
                     halved.push(*term);
                     continue;
                 }
-                let [u, v] = halves::<C>(&term.magnitude);
+                let [u, v] = glv_decompose::<C>(&term.magnitude);
                 halved.push_half(term.entry, u);
                 halved.push_half(term.entry + 2 * self.count as u32, v);
             }
@@ -48,7 +48,7 @@ impl<C: Curve> Bases<C> {
 
 /// `u` and `v` for a scalar below the prime: its remainder by the vectors `(a, -b)` and `(b, a + b)`, which both
 /// stand for zero. Neither is larger than `a / 2 + b`, so it is enough to compute modulo 2^128.
-pub(in crate::curve) fn halves<C: Curve>(scalar: &Integer) -> [i128; 2] {
+pub(in crate::curve) fn glv_decompose<C: Curve>(scalar: &Integer) -> [i128; 2] {
     let [a, b] = C::EIGENVALUE;
     let fractions = const {
         let [a, b] = C::EIGENVALUE;

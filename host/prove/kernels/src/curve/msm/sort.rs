@@ -1,7 +1,7 @@
-//! Sorts the digits of a multiexponentiation into buckets, in two steps that both run side by side.
+//! Sorts the digits of an MSM into buckets, in two steps that both run side by side.
 //!
 //! A digit of size d belongs into bucket d - 1 of its window's set. The low bits of that number choose a *part*, so
-//! parts are about equal also where digits are small. First each list of terms deals its digits to the parts. Then
+//! parts are about equal also where digits are small. First each list of terms splits its digits by part. Then
 //! each part sorts its own, which fit a cache.
 
 use std::ops::Range;
@@ -21,7 +21,7 @@ pub(super) struct Buckets {
 }
 
 /// The digits of one list of terms, part after part: each is a bucket's number, and the entry that goes into it.
-pub(super) struct Dealt {
+pub(super) struct BucketedDigits {
     digits: Wiped<(u32, u32)>,
     ends: Vec<u32>,
 }
@@ -32,7 +32,7 @@ impl Buckets {
         self.window_bits - 1 - self.part_bits
     }
 
-    pub(super) fn deal(&self, terms: &Terms) -> Dealt {
+    pub(super) fn bucket_digits(&self, terms: &Terms) -> BucketedDigits {
         let window_bits = self.window_bits;
         // Each window of these sets: its first bit, the bucket before its first, and the entry of its copy's first
         // point.
@@ -69,12 +69,12 @@ impl Buckets {
                 (digit.0 as usize & (parts - 1), digit)
             });
         }
-        Dealt { digits, ends }
+        BucketedDigits { digits, ends }
     }
 
     /// One run for each bucket of a part, set after set.
-    pub(super) fn runs(&self, dealt: &[Dealt], part: usize) -> Runs {
-        let own = dealt.iter().map(|Dealt { digits, ends }| {
+    pub(super) fn runs(&self, bucketed: &[BucketedDigits], part: usize) -> Runs {
+        let own = bucketed.iter().map(|BucketedDigits { digits, ends }| {
             let start = part.checked_sub(1).map_or(0, |before| ends[before]);
             &digits[start as usize..ends[part] as usize]
         });

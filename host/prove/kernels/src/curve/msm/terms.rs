@@ -1,4 +1,4 @@
-//! The scalars of a multiexponentiation as signs and magnitudes, and the search for repeated ones.
+//! The scalars of an MSM as signs and magnitudes, and the search for repeated ones.
 
 use super::Runs;
 use crate::{
@@ -6,7 +6,7 @@ use crate::{
     field::{bit_length, subtract},
 };
 
-/// A value is worth a multiexponentiation of its own if it stands so often and has so many bits.
+/// A value is worth an MSM of its own if it stands so often and has so many bits.
 const REPEATS_MIN: usize = 3;
 const REPEATED_BITS_MIN: u32 = 48;
 
@@ -92,7 +92,7 @@ impl Terms {
     }
 
     /// For each repeated value, its places in the list.
-    pub(super) fn repeats(&self) -> Repeats {
+    pub(super) fn repeats(&self) -> RepeatedScalars {
         // Equal values are next to each other in the order of a hash, unless another value has the same hash.
         let hash = |term: &Term| {
             term.magnitude.iter().fold(0, |hash: u64, word| {
@@ -113,11 +113,14 @@ impl Terms {
                 places.ends.push(places.entries.len() as u32);
             }
         }
-        Repeats(places)
+        RepeatedScalars(places)
     }
 
     /// Removes the repeated terms. Returns one term and one run of points for each value.
-    pub(super) fn take(&mut self, Repeats(mut runs): Repeats) -> (Wiped<Term>, Runs) {
+    pub(super) fn take(
+        &mut self,
+        RepeatedScalars(mut runs): RepeatedScalars,
+    ) -> (Wiped<Term>, Runs) {
         let last = |end: &u32| self.list[runs.entries[*end as usize - 1] as usize];
         let values = Wiped(runs.ends.iter().map(last).collect());
         for place in runs.entries.iter_mut() {
@@ -137,9 +140,9 @@ impl Terms {
 }
 
 /// Runs of places in a list of terms.
-pub(super) struct Repeats(Runs);
+pub(super) struct RepeatedScalars(Runs);
 
-impl Repeats {
+impl RepeatedScalars {
     /// The work that [`Terms::take`] saves, in terms.
     pub(super) fn spared(&self) -> usize {
         self.0.entries.len() - (REPEATS_MIN - 1) * self.0.ends.len()
