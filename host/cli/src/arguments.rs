@@ -24,7 +24,7 @@ pub(crate) use admin::{Admin, Key, KeyRole, Limit, QuotaChanges, Quotas, Tenant}
 pub(crate) use cluster::{Cluster, CoordinatorAccess, JoinToken, Role, Serve, duration};
 pub(crate) use plugin::Plugin;
 pub(crate) use receipts::{Receipts, VerifyingKey, Worker};
-pub(crate) use task::{List, Moment, Order, Submit, Task};
+pub(crate) use task::{List, Order, PastTime, Submit, Task};
 pub(crate) use webhook::Webhook;
 
 /// The address of a node with the default configuration.

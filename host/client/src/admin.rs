@@ -11,7 +11,7 @@ use reqwest::Method;
 use crate::{
     Client, Error,
     client::{IDEMPOTENCY_KEY, path},
-    retry::Twice,
+    retry::Idempotency,
 };
 
 // === impl Client ===
@@ -30,7 +30,7 @@ impl Client {
         let path = path(&["plugins", plugin, "visibility"]);
         let request = self.http.request(Method::PUT, &path).json(sharing);
         self.http
-            .send(request, Duration::ZERO, Twice::Same)
+            .send(request, Duration::ZERO, Idempotency::Idempotent)
             .await?
             .document()
     }
@@ -52,7 +52,7 @@ impl Client {
         let path = path(&["admin", "tenants", tenant]);
         let request = self.http.request(Method::PUT, &path).json(change);
         self.http
-            .send(request, Duration::ZERO, Twice::Same)
+            .send(request, Duration::ZERO, Idempotency::Idempotent)
             .await?
             .document()
     }
@@ -91,14 +91,16 @@ impl Client {
     pub async fn create_key(&self, request: &KeyRequest) -> Result<NewKey, Error> {
         let mut sent = self.http.request(Method::POST, &path(&["admin", "keys"]));
         let name = self.fresh_key()?;
-        let twice = match &name {
+        let idempotency = match &name {
             Some(name) => {
                 sent = sent.header(IDEMPOTENCY_KEY, name);
-                Twice::Same
+                Idempotency::Idempotent
             }
-            None => Twice::Differs,
+            None => Idempotency::NotIdempotent,
         };
-        let answer = self.http.send(sent.json(request), Duration::ZERO, twice);
+        let answer = self
+            .http
+            .send(sent.json(request), Duration::ZERO, idempotency);
         answer.await?.document()
     }
 
@@ -113,7 +115,7 @@ impl Client {
         let path = path(&["admin", "keys", key]);
         let request = self.http.request(Method::DELETE, &path);
         self.http
-            .send(request, Duration::ZERO, Twice::Same)
+            .send(request, Duration::ZERO, Idempotency::Idempotent)
             .await?
             .document()
     }

@@ -10,7 +10,7 @@ use reqwest::Method;
 use crate::{
     Client, Error,
     client::{IDEMPOTENCY_KEY, path},
-    retry::Twice,
+    retry::Idempotency,
 };
 
 // === impl Client ===
@@ -63,14 +63,14 @@ impl Client {
             .http
             .request(Method::POST, &path(&["tasks:batch"]))
             .json(&BatchRequest { tasks });
-        let twice = match key {
+        let idempotency = match key {
             Some(key) => {
                 request = request.header(IDEMPOTENCY_KEY, key);
-                Twice::Same
+                Idempotency::Idempotent
             }
-            None => Twice::Differs,
+            None => Idempotency::NotIdempotent,
         };
-        let answer = self.http.send(request, Duration::ZERO, twice);
+        let answer = self.http.send(request, Duration::ZERO, idempotency);
         answer.await?.document()
     }
 
@@ -88,7 +88,7 @@ impl Client {
         let path = path(&["proofs", "verify:batch"]);
         let answer = self
             .http
-            .post(&path, &[], request, Duration::ZERO, Twice::Same)
+            .post(&path, &[], request, Duration::ZERO, Idempotency::Idempotent)
             .await?;
         answer.document()
     }

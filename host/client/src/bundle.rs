@@ -8,7 +8,7 @@ use reqwest::Method;
 use sha2::{Digest as _, Sha256};
 
 use crate::client::path;
-use crate::retry::Twice;
+use crate::retry::Idempotency;
 use crate::{Client, Error};
 
 /// A finished task with everything that is needed to verify its proof. A verifier need not trust
@@ -39,7 +39,7 @@ impl Client {
         let path = path(&["proofs", "verify:file"]);
         let answer = self
             .http
-            .post(&path, &[], request, Duration::ZERO, Twice::Same);
+            .post(&path, &[], request, Duration::ZERO, Idempotency::Idempotent);
         answer.await?.document()
     }
 
@@ -52,7 +52,9 @@ impl Client {
     pub async fn proof_file(&self, task: &str) -> Result<Bytes, Error> {
         let segments = path(&["tasks", task, "bundle"]);
         let request = self.http.request(Method::GET, &segments);
-        let answer = self.http.send(request, Duration::ZERO, Twice::Same);
+        let answer = self
+            .http
+            .send(request, Duration::ZERO, Idempotency::Idempotent);
         answer.await?.raw()
     }
 

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use reqwest::{Method, StatusCode};
 use serde::{Serialize, de::DeserializeOwned};
 
-use crate::{Builder, Error, Retries, http::Http, retry::Twice};
+use crate::{Builder, Error, Retries, http::Http, retry::Idempotency};
 
 /// The prefix of every route except the health checks.
 const API: [&str; 2] = ["api", "v1"];
@@ -117,7 +117,7 @@ impl Client {
             .http
             .request(Method::DELETE, &path(&plugin_path(plugin)));
         self.http
-            .send(request, Duration::ZERO, Twice::Same)
+            .send(request, Duration::ZERO, Idempotency::Idempotent)
             .await?
             .document()
     }
@@ -134,7 +134,9 @@ impl Client {
             let part = wait.min(WAIT_MAX);
             wait = wait.saturating_sub(part);
             let (path, query) = (path(&["circuits"]), wait_query(part));
-            let answer = self.http.post(&path, &query, request, part, Twice::Same);
+            let answer = self
+                .http
+                .post(&path, &query, request, part, Idempotency::Idempotent);
             let answer = answer.await?;
             let new = *new.get_or_insert(answer.status != StatusCode::OK);
             let circuit: Circuit = answer.document()?;
@@ -169,7 +171,10 @@ impl Client {
 
     async fn file(&self, segments: &[&str], wait: Duration) -> Result<Bytes, Error> {
         let request = self.http.request(Method::GET, &path(segments));
-        self.http.send(request, wait, Twice::Same).await?.raw()
+        self.http
+            .send(request, wait, Idempotency::Idempotent)
+            .await?
+            .raw()
     }
 
     /// Returns a picture of a circuit's layout, and its constraints as formulas.
@@ -192,7 +197,7 @@ impl Client {
                 &[],
                 request,
                 CHECK_WAIT,
-                Twice::Same,
+                Idempotency::Idempotent,
             )
             .await?
             .document()
@@ -233,15 +238,15 @@ impl Client {
             .request(Method::POST, &path(segments))
             .query(&wait_query(Duration::ZERO))
             .json(body);
-        let twice = match key {
+        let idempotency = match key {
             Some(key) => {
                 request = request.header(IDEMPOTENCY_KEY, key);
-                Twice::Same
+                Idempotency::Idempotent
             }
-            None => Twice::Differs,
+            None => Idempotency::NotIdempotent,
         };
         self.http
-            .send(request, Duration::ZERO, twice)
+            .send(request, Duration::ZERO, idempotency)
             .await?
             .document()
     }
@@ -280,7 +285,7 @@ impl Client {
     pub async fn cancel(&self, id: &str) -> Result<Task, Error> {
         let request = self.http.request(Method::DELETE, &path(&["tasks", id]));
         self.http
-            .send(request, Duration::ZERO, Twice::Same)
+            .send(request, Duration::ZERO, Idempotency::Idempotent)
             .await?
             .document()
     }
@@ -292,7 +297,7 @@ impl Client {
             .http
             .request(Method::GET, &path(&["tasks", id, "proof"]));
         self.http
-            .send(request, Duration::ZERO, Twice::Same)
+            .send(request, Duration::ZERO, Idempotency::Idempotent)
             .await?
             .raw()
     }
@@ -305,7 +310,7 @@ impl Client {
                 &[],
                 request,
                 Duration::ZERO,
-                Twice::Same,
+                Idempotency::Idempotent,
             )
             .await?
             .document()
@@ -315,7 +320,7 @@ impl Client {
     pub async fn live(&self) -> Result<(), Error> {
         let request = self.http.request(Method::GET, &["health", "live"]);
         self.http
-            .send(request, Duration::ZERO, Twice::Same)
+            .send(request, Duration::ZERO, Idempotency::Idempotent)
             .await?
             .raw()
             .map(drop)
@@ -325,7 +330,7 @@ impl Client {
     pub async fn ready(&self) -> Result<Health, Error> {
         let request = self.http.request(Method::GET, &["health", "ready"]);
         self.http
-            .send(request, Duration::ZERO, Twice::Same)
+            .send(request, Duration::ZERO, Idempotency::Idempotent)
             .await?
             .json()
     }

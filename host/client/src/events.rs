@@ -27,14 +27,14 @@ pub(crate) struct Events {
 
 /// A message of the node about a task.
 #[derive(Debug)]
-pub(crate) enum News {
+pub(crate) enum StreamMessage {
     /// The task's progress, and the id of the event.
-    Stands(Option<String>, Box<TaskEvent>),
+    Progress(Option<String>, Box<TaskEvent>),
     /// The client was too slow and has missed events; it should read the task again.
     Lagged,
     /// The stream has ended, but perhaps not the task: the node is stopping, or the connection
     /// broke.
-    Over,
+    Closed,
 }
 
 // === impl Events ===
@@ -71,11 +71,11 @@ impl Events {
     ///
     /// # Cancel safety
     /// Cancel safe.
-    pub(crate) async fn next(&mut self) -> Result<News, Error> {
+    pub(crate) async fn next(&mut self) -> Result<StreamMessage, Error> {
         loop {
             while let Some(told) = self.parser.next()? {
-                if let Some(news) = self.read(told)? {
-                    return Ok(news);
+                if let Some(message) = self.read(told)? {
+                    return Ok(message);
                 }
             }
             let silent = |_| Error::Timeout {
@@ -85,14 +85,14 @@ impl Events {
             match timeout(self.silence, self.response.chunk()).await {
                 Ok(Ok(Some(bytes))) => self.parser.push(&bytes),
                 // An interrupted and an ended stream are treated the same: the caller reconnects.
-                Ok(Ok(None) | Err(_)) => return Ok(News::Over),
+                Ok(Ok(None) | Err(_)) => return Ok(StreamMessage::Closed),
                 Err(elapsed) => return Err(silent(elapsed)),
             }
         }
     }
 
     /// Interprets an event; `None` if this version does not know its type.
-    fn read(&self, told: ServerEvent) -> Result<Option<News>, Error> {
+    fn read(&self, told: ServerEvent) -> Result<Option<StreamMessage>, Error> {
         let foreign = |error: serde_json::Error| Error::Foreign {
             url: self.url.clone(),
             status: 200,
@@ -101,7 +101,7 @@ impl Events {
         Ok(match told.kind.as_str() {
             "task" => {
                 let event = serde_json::from_str(&told.data).map_err(foreign)?;
-                Some(News::Stands(told.id, Box::new(event)))
+                Some(StreamMessage::Progress(told.id, Box::new(event)))
             }
             "problem" => {
                 let problem: Problem = serde_json::from_str(&told.data).map_err(foreign)?;
@@ -110,8 +110,8 @@ impl Events {
                     retry_after: None,
                 });
             }
-            "lagged" => Some(News::Lagged),
-            "stopping" => Some(News::Over),
+            "lagged" => Some(StreamMessage::Lagged),
+            "stopping" => Some(StreamMessage::Closed),
             _ => None,
         })
     }

@@ -14,7 +14,7 @@ use tokio::time::timeout;
 
 use crate::{
     Error,
-    retry::{Retries, Tries, Twice},
+    retry::{Idempotency, Retries, RetryState},
     trust::tls,
 };
 
@@ -161,9 +161,10 @@ impl Http {
         &self,
         request: RequestBuilder,
         wait: Duration,
-        twice: Twice,
+        idempotency: Idempotency,
     ) -> Result<Answer, Error> {
-        let mut tries = Tries::new(self.retries, twice).waiting_for_start(self.start_wait);
+        let mut tries =
+            RetryState::new(self.retries, idempotency).waiting_for_start(self.start_wait);
         let mut request = request;
         loop {
             // A body that is a stream is sent once.
@@ -301,7 +302,9 @@ impl Http {
         wait: Duration,
     ) -> Result<T, Error> {
         let request = self.request(Method::GET, segments).query(query);
-        self.send(request, wait, Twice::Same).await?.document()
+        self.send(request, wait, Idempotency::Idempotent)
+            .await?
+            .document()
     }
 
     /// Sends a document.
@@ -311,10 +314,10 @@ impl Http {
         query: &[(&str, String)],
         body: &T,
         wait: Duration,
-        twice: Twice,
+        idempotency: Idempotency,
     ) -> Result<Answer, Error> {
         let request = self.request(Method::POST, segments).query(query).json(body);
-        self.send(request, wait, twice).await
+        self.send(request, wait, idempotency).await
     }
 }
 

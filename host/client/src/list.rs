@@ -47,7 +47,7 @@ pub enum Sort {
 
 /// The state of a stream over all pages.
 #[derive(Debug)]
-struct Reading {
+struct Pagination {
     client: Client,
     /// The next page; `None` after the last.
     query: Option<TaskQuery>,
@@ -76,7 +76,7 @@ impl Client {
         &self,
         query: TaskQuery,
     ) -> impl Stream<Item = Result<Task, Error>> + Send + 'static {
-        let reading = Reading {
+        let reading = Pagination {
             client: self.clone(),
             query: Some(query),
             page: VecDeque::new(),
@@ -88,9 +88,9 @@ impl Client {
     }
 }
 
-// === impl Reading ===
+// === impl Pagination ===
 
-impl Reading {
+impl Pagination {
     async fn next(&mut self) -> Option<Result<Task, Error>> {
         loop {
             if let Some(task) = self.page.pop_front() {

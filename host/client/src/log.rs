@@ -12,7 +12,7 @@ use reqwest::Method;
 use serde_json::Value;
 
 use crate::client::path;
-use crate::retry::Twice;
+use crate::retry::Idempotency;
 use crate::{Client, Error};
 
 // === impl Client ===
@@ -53,7 +53,7 @@ impl Client {
         let segments: Vec<&str> = ["log"].iter().chain(rest).copied().collect();
         let request = self.http.request(Method::GET, &path(&segments));
         self.http
-            .send(request, Duration::ZERO, Twice::Same)
+            .send(request, Duration::ZERO, Idempotency::Idempotent)
             .await?
             .raw()
     }
@@ -109,7 +109,7 @@ impl Client {
         let segments = path(&["verifying-keys", name]);
         let request = self.http.request(Method::PUT, &segments).json(&body);
         self.http
-            .send(request, Duration::ZERO, Twice::Same)
+            .send(request, Duration::ZERO, Idempotency::Idempotent)
             .await?
             .document()
     }
@@ -132,7 +132,13 @@ impl Client {
         let segments = path(&["circuits", circuit, "revocation"]);
         let answer = self
             .http
-            .post(&segments, &[], &body, Duration::ZERO, Twice::Same)
+            .post(
+                &segments,
+                &[],
+                &body,
+                Duration::ZERO,
+                Idempotency::Idempotent,
+            )
             .await?;
         answer.document()
     }
@@ -148,7 +154,7 @@ impl Client {
         let segments = path(&["workers", worker, "quarantine"]);
         let request = self.http.request(Method::DELETE, &segments);
         self.http
-            .send(request, Duration::ZERO, Twice::Same)
+            .send(request, Duration::ZERO, Idempotency::Idempotent)
             .await?
             .document()
     }

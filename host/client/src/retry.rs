@@ -38,18 +38,18 @@ pub struct Retries {
 
 /// Whether a call is safe to repeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Twice {
+pub(crate) enum Idempotency {
     /// Safe: repeating it changes nothing.
-    Same,
+    Idempotent,
     /// Not safe.
-    Differs,
+    NotIdempotent,
 }
 
 /// The retries of one call.
 #[derive(Debug)]
-pub(crate) struct Tries {
+pub(crate) struct RetryState {
     retries: Retries,
-    twice: Twice,
+    idempotency: Idempotency,
     begun: Instant,
     waits: ExponentialBackoff,
     start_wait: Duration,
@@ -82,10 +82,10 @@ impl Default for Retries {
     }
 }
 
-// === impl Tries ===
+// === impl RetryState ===
 
-impl Tries {
-    pub(crate) fn new(retries: Retries, twice: Twice) -> Self {
+impl RetryState {
+    pub(crate) fn new(retries: Retries, idempotency: Idempotency) -> Self {
         let waits = ExponentialBuilder::new()
             .with_min_delay(retries.first)
             .with_max_delay(retries.longest)
@@ -93,7 +93,7 @@ impl Tries {
             .with_jitter();
         Self {
             retries,
-            twice,
+            idempotency,
             begun: Instant::now(),
             waits: waits.build(),
             start_wait: Duration::ZERO,
@@ -114,9 +114,9 @@ impl Tries {
         if is_starting && self.begun.elapsed().saturating_add(wait) < self.start_wait {
             return Some(wait);
         }
-        let may = match self.twice {
-            Twice::Same => error.is_transient(),
-            Twice::Differs => error.never_arrived(),
+        let may = match self.idempotency {
+            Idempotency::Idempotent => error.is_transient(),
+            Idempotency::NotIdempotent => error.never_arrived(),
         };
         if !may {
             return None;

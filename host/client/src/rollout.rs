@@ -7,7 +7,7 @@ use aureole_api::rest::{
 };
 use reqwest::Method;
 
-use crate::{Client, Error, client::path, retry::Twice};
+use crate::{Client, Error, client::path, retry::Idempotency};
 
 // === impl Client ===
 
@@ -30,7 +30,9 @@ impl Client {
     ) -> Result<PluginSettings, Error> {
         let path = path(&["plugins", plugin, "settings"]);
         let request = self.http.request(Method::PUT, &path).json(change);
-        let answer = self.http.send(request, Duration::ZERO, Twice::Same);
+        let answer = self
+            .http
+            .send(request, Duration::ZERO, Idempotency::Idempotent);
         answer.await?.document()
     }
 
@@ -43,7 +45,7 @@ impl Client {
         let path = path(&["plugins", plugin, "preflight"]);
         let answer = self
             .http
-            .post(&path, &[], plan, Duration::ZERO, Twice::Same);
+            .post(&path, &[], plan, Duration::ZERO, Idempotency::Idempotent);
         answer.await?.raw().map(drop)
     }
 
@@ -52,7 +54,9 @@ impl Client {
         let request = self
             .http
             .request(Method::POST, &path(&["circuits", id, "keep"]));
-        let answer = self.http.send(request, Duration::ZERO, Twice::Same);
+        let answer = self
+            .http
+            .send(request, Duration::ZERO, Idempotency::Idempotent);
         answer.await?.document()
     }
 

@@ -8,7 +8,7 @@ use reqwest::{Method, header};
 use crate::{
     Client, Error,
     client::{path, plugin_path},
-    retry::Twice,
+    retry::Idempotency,
 };
 
 /// A document with its ETag.
@@ -66,7 +66,9 @@ impl Client {
             .request(Method::PUT, &path(&["admin", "tenants", tenant]))
             .header(header::IF_MATCH, &tag.0)
             .json(change);
-        let answer = self.http.send(request, Duration::ZERO, Twice::Differs);
+        let answer = self
+            .http
+            .send(request, Duration::ZERO, Idempotency::NotIdempotent);
         answer.await?.document()
     }
 
@@ -92,7 +94,10 @@ impl Client {
         segments: &[&str],
     ) -> Result<Tagged<T>, Error> {
         let request = self.http.request(Method::GET, &path(segments));
-        let answer = self.http.send(request, Duration::ZERO, Twice::Same).await?;
+        let answer = self
+            .http
+            .send(request, Duration::ZERO, Idempotency::Idempotent)
+            .await?;
         let (document, tag) = answer.tagged()?;
         let tag = EntityTag(tag);
         Ok(Tagged { document, tag })
@@ -108,7 +113,9 @@ impl Client {
             .http
             .request(Method::DELETE, &path(segments))
             .header(header::IF_MATCH, &tag.0);
-        let answer = self.http.send(request, Duration::ZERO, Twice::Differs);
+        let answer = self
+            .http
+            .send(request, Duration::ZERO, Idempotency::NotIdempotent);
         answer.await?.document()
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use aureole_api::rest::{Circuit, Task, TogetherCircuitRequest, TogetherRequest};
 
 use crate::client::{WAIT_MAX, path, wait_query};
-use crate::{Client, Error, retry::Twice};
+use crate::{Client, Error, retry::Idempotency};
 
 // === impl Client ===
 
@@ -42,7 +42,9 @@ impl Client {
             let part = wait.min(WAIT_MAX);
             wait = wait.saturating_sub(part);
             let (path, query) = (path(&["circuits", circuit, "together"]), wait_query(part));
-            let answer = self.http.post(&path, &query, &request, part, Twice::Same);
+            let answer = self
+                .http
+                .post(&path, &query, &request, part, Idempotency::Idempotent);
             let circuit: Circuit = answer.await?.document()?;
             if wait.is_zero() || circuit.is_settled() {
                 return Ok(circuit);

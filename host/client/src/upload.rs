@@ -10,7 +10,7 @@ use reqwest::{Body, Method, StatusCode, header};
 use crate::{
     Client, Error,
     client::{WAIT_MAX, path, wait_query},
-    retry::Twice,
+    retry::Idempotency,
 };
 
 /// Bytes written to the connection at a time: small enough for a smooth progress bar, large enough
@@ -71,7 +71,10 @@ impl Client {
         if let Some(signature) = signature {
             request = request.header(SIGNATURE_HEADER, signature.to_string());
         }
-        let answer = self.http.send(request, part, Twice::Same).await?;
+        let answer = self
+            .http
+            .send(request, part, Idempotency::Idempotent)
+            .await?;
         let new = answer.status != StatusCode::OK;
         let plugin: Plugin = answer.document()?;
         let left = wait.saturating_sub(part);

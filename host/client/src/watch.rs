@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::{
     Client, Error,
-    events::{Events, News},
+    events::{Events, StreamMessage},
     wait::{PAUSE_FIRST, PAUSE_MAX, POLL},
 };
 
@@ -57,7 +57,7 @@ enum Source {
 /// The result of one step.
 #[derive(Debug)]
 enum Step {
-    News(Box<TaskEvent>),
+    Event(Box<TaskEvent>),
     Nothing,
     /// Nothing; pause before the next step.
     Rest,
@@ -119,7 +119,7 @@ impl Watch {
                 break;
             }
             let rest = match timeout(left, self.step()).await {
-                Ok(Ok(Step::News(event))) => {
+                Ok(Ok(Step::Event(event))) => {
                     self.pause = PAUSE_FIRST;
                     self.ended = event.state.is_final();
                     self.given = Some((*event).clone());
@@ -157,8 +157,8 @@ impl Watch {
     async fn step(&mut self) -> Result<Step, Error> {
         match &mut self.source {
             Source::Open(events) => {
-                let news = events.next().await;
-                self.hear(news)
+                let message = events.next().await;
+                self.hear(message)
             }
             Source::Shut { until } if *until <= Instant::now() => self.open().await,
             Source::Shut { .. } | Source::Asked => self.ask().await,
@@ -187,20 +187,20 @@ impl Watch {
     }
 
     /// Handles a message of the event stream.
-    fn hear(&mut self, news: Result<News, Error>) -> Result<Step, Error> {
-        match news {
-            Ok(News::Stands(id, event)) => {
+    fn hear(&mut self, message: Result<StreamMessage, Error>) -> Result<Step, Error> {
+        match message {
+            Ok(StreamMessage::Progress(id, event)) => {
                 self.heard = id;
                 if self.given.as_ref() == Some(&*event) {
                     return Ok(Step::Nothing);
                 }
-                Ok(Step::News(event))
+                Ok(Step::Event(event))
             }
-            Ok(News::Lagged) => {
+            Ok(StreamMessage::Lagged) => {
                 self.shut(Duration::ZERO);
                 Ok(Step::Nothing)
             }
-            Ok(News::Over) => {
+            Ok(StreamMessage::Closed) => {
                 self.shut(Duration::ZERO);
                 Ok(Step::Rest)
             }
@@ -233,7 +233,7 @@ impl Watch {
             (given.state, given.stage, given.attempt) == (event.state, event.stage, event.attempt)
         };
         if !self.given.as_ref().is_some_and(same) {
-            return Ok(Step::News(Box::new(event)));
+            return Ok(Step::Event(Box::new(event)));
         }
         Ok(Step::Nothing)
     }

@@ -10,7 +10,7 @@ use reqwest::Method;
 use crate::{
     Client, Error,
     client::{IDEMPOTENCY_KEY, path},
-    retry::Twice,
+    retry::Idempotency,
 };
 
 // === impl Client ===
@@ -24,14 +24,16 @@ impl Client {
     pub async fn create_webhook(&self, request: &WebhookRequest) -> Result<Webhook, Error> {
         let mut sent = self.http.request(Method::POST, &path(&["webhooks"]));
         let key = self.fresh_key()?;
-        let twice = match &key {
+        let idempotency = match &key {
             Some(key) => {
                 sent = sent.header(IDEMPOTENCY_KEY, key);
-                Twice::Same
+                Idempotency::Idempotent
             }
-            None => Twice::Differs,
+            None => Idempotency::NotIdempotent,
         };
-        let answer = self.http.send(sent.json(request), Duration::ZERO, twice);
+        let answer = self
+            .http
+            .send(sent.json(request), Duration::ZERO, idempotency);
         answer.await?.document()
     }
 
@@ -52,7 +54,9 @@ impl Client {
     /// Deletes a webhook and its waiting events. Not retried: a second call would not find it.
     pub async fn delete_webhook(&self, id: &str) -> Result<(), Error> {
         let request = self.http.request(Method::DELETE, &path(&["webhooks", id]));
-        let answer = self.http.send(request, Duration::ZERO, Twice::Differs);
+        let answer = self
+            .http
+            .send(request, Duration::ZERO, Idempotency::NotIdempotent);
         answer.await?.raw().map(drop)
     }
 
@@ -63,7 +67,9 @@ impl Client {
             .http
             .request(Method::POST, &path(&["webhooks", id, "secret"]));
         // If the answer is lost, the call makes another secret. Events are signed with both.
-        let answer = self.http.send(request, Duration::ZERO, Twice::Same);
+        let answer = self
+            .http
+            .send(request, Duration::ZERO, Idempotency::Idempotent);
         answer.await?.document()
     }
 
@@ -72,7 +78,9 @@ impl Client {
         let request = self
             .http
             .request(Method::POST, &path(&["webhooks", id, "test"]));
-        let answer = self.http.send(request, Duration::ZERO, Twice::Differs);
+        let answer = self
+            .http
+            .send(request, Duration::ZERO, Idempotency::NotIdempotent);
         answer.await?.document()
     }
 
@@ -86,8 +94,10 @@ impl Client {
     pub async fn replay(&self, id: &str, task: &str) -> Result<Delivery, Error> {
         let path = path(&["webhooks", id, "deliveries", task, "replay"]);
         let request = self.http.request(Method::POST, &path);
-        // Twice is once while it waits, and an event that arrives twice has one id.
-        let answer = self.http.send(request, Duration::ZERO, Twice::Same);
+        // A second replay changes nothing while the first waits, and an event that arrives twice has one id.
+        let answer = self
+            .http
+            .send(request, Duration::ZERO, Idempotency::Idempotent);
         answer.await?.document()
     }
 }

@@ -103,10 +103,10 @@ pub(crate) struct List {
     /// Only tasks submitted after this time: how long ago, such as 10m or 2d, or an instant such as
     /// 2026-01-31T12:00:00Z
     #[arg(long, value_name = "TIME", value_parser = moment)]
-    pub(crate) since: Option<Moment>,
+    pub(crate) since: Option<PastTime>,
     /// Only tasks submitted before this time
     #[arg(long, value_name = "TIME", value_parser = moment)]
-    pub(crate) until: Option<Moment>,
+    pub(crate) until: Option<PastTime>,
     /// Order of the list
     #[arg(long, value_enum, default_value_t = Order::Newest)]
     pub(crate) sort: Order,
@@ -134,17 +134,17 @@ pub(crate) enum Order {
 
 /// A time in the past.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Moment {
+pub(crate) enum PastTime {
     /// How long ago.
     Ago(Duration),
     /// An instant.
     At(Timestamp),
 }
 
-fn moment(text: &str) -> Result<Moment, String> {
+fn moment(text: &str) -> Result<PastTime, String> {
     match (text.parse(), duration(text)) {
-        (Ok(instant), _) => Ok(Moment::At(instant)),
-        (_, Ok(ago)) => Ok(Moment::Ago(ago)),
+        (Ok(instant), _) => Ok(PastTime::At(instant)),
+        (_, Ok(ago)) => Ok(PastTime::Ago(ago)),
         (Err(_), Err(_)) => Err(
             "expected how long ago, such as 10m, or an instant such as 2026-01-31T12:00:00Z"
                 .to_owned(),

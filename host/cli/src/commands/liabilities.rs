@@ -3,7 +3,7 @@
 //! The command uses only the node's public API. Its folder is all its state, so it goes on where it stopped.
 
 mod amount;
-mod books;
+mod asset_trees;
 mod columns;
 mod list;
 mod sums;
@@ -24,7 +24,7 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use indicatif::{DecimalBytes, HumanDuration};
 use serde_json::{Value, json};
 
-use self::books::Books;
+use self::asset_trees::AssetTrees;
 use self::list::{Accounts, Customer, Format};
 use super::Context;
 use crate::{files, print, progress};
@@ -82,17 +82,17 @@ pub(super) async fn run(context: &Context, verb: Liabilities) -> anyhow::Result<
         }
         Liabilities::Prove { out, parallel, .. } => {
             let client = context.client()?;
-            let books = Books::new(&accounts, date, seed(out)?)?;
-            let mut result = totals(&accounts, date, &books.roots);
+            let asset_trees = AssetTrees::new(&accounts, date, seed(out)?)?;
+            let mut result = totals(&accounts, date, &asset_trees.roots);
             keep_published(out, &result)?;
-            result["proved_now"] = prove_all(context, &client, &books, out, *parallel)
+            result["proved_now"] = prove_all(context, &client, &asset_trees, out, *parallel)
                 .await?
                 .into();
             let out = out.display();
             let next = format!(
                 "publish {out}/published.json, and give each customer only their own file of {out}/customers"
             );
-            (result, books.roots, next)
+            (result, asset_trees.roots, next)
         }
     };
     result["accounts"] = accounts.customers.len().into();
@@ -196,13 +196,13 @@ fn keep_published(out: &Path, published: &Value) -> anyhow::Result<()> {
 async fn prove_all(
     context: &Context,
     client: &Client,
-    books: &Books<'_>,
+    asset_trees: &AssetTrees<'_>,
     out: &Path,
     parallel: u16,
 ) -> anyhow::Result<u64> {
-    let all = books.accounts.customers.len() as u64;
+    let all = asset_trees.accounts.customers.len() as u64;
     let path = |customer: &Customer| out.join("customers").join(file_name(&customer.name));
-    let missing = books.accounts.customers.iter();
+    let missing = asset_trees.accounts.customers.iter();
     let missing = Vec::from_iter(missing.filter(|customer| !path(customer).exists()));
     let count = missing.len() as u64;
     let bar = progress::values(context.output, "proving");
@@ -211,7 +211,7 @@ async fn prove_all(
     let path = &path;
     let mut proofs = stream::iter(missing)
         .map(|customer| async move {
-            let proved = prove(client, books, customer).await;
+            let proved = prove(client, asset_trees, customer).await;
             let file = proved.with_context(|| {
                 format!(
                     "no proof for line {}; the same command goes on from here",
@@ -234,11 +234,18 @@ async fn prove_all(
 }
 
 /// One file for all of a customer's balances.
-async fn prove(client: &Client, books: &Books<'_>, customer: &Customer) -> anyhow::Result<String> {
-    let inputs = customer.balances.iter().map(|it| books.input(customer, it));
+async fn prove(
+    client: &Client,
+    asset_trees: &AssetTrees<'_>,
+    customer: &Customer,
+) -> anyhow::Result<String> {
+    let inputs = customer
+        .balances
+        .iter()
+        .map(|it| asset_trees.input(customer, it));
     let inputs = inputs.collect::<anyhow::Result<Vec<_>>>()?;
     let plugin = Some("liabilities".parse()?);
-    let params = Some(json!({"depth": books.accounts.depth()}));
+    let params = Some(json!({"depth": asset_trees.accounts.depth()}));
     let id = match <[Value; 1]>::try_from(inputs) {
         Ok([input]) => {
             let request = TaskRequest {
@@ -270,13 +277,16 @@ async fn prove(client: &Client, books: &Books<'_>, customer: &Customer) -> anyho
         (state, None) => bail!("task {id} is {state}"),
     }
     let mut file = ProofFile::read(&client.proof_file(&id).await?)?;
-    let roots = customer.balances.iter().map(|it| &books.roots[it.asset]);
+    let roots = customer
+        .balances
+        .iter()
+        .map(|it| &asset_trees.roots[it.asset]);
     let proved = file.public_inputs.iter().find(|it| it.name == "root");
     ensure!(
         proved.is_some_and(|it| roots.eq(&it.values)),
         "task {id} has another root than the list: the node's plugin `liabilities` is not Aureole's"
     );
-    file.attachment = books.attachment(customer);
+    file.attachment = asset_trees.attachment(customer);
     Ok(file.write()?)
 }
 

@@ -1,8 +1,8 @@
 //! `aureole verify`: verifies bundles offline against their own circuits, or on a node.
 
-pub(super) mod here;
+pub(super) mod offline;
 mod on_node;
-mod words;
+mod report;
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -65,7 +65,7 @@ impl BundleVerdict {
 pub(crate) async fn run(context: &Context, options: &Verify) -> anyhow::Result<ExitCode> {
     let results = match options.on_node {
         true => on_node::judge(context, options).await?,
-        false => here::judge(context, options)?,
+        false => offline::judge(context, options)?,
     };
     let mut judged = Vec::new();
     for (result, path) in results.into_iter().zip(&options.bundles) {
@@ -117,7 +117,7 @@ fn in_full(judged: &BundleVerdict) {
         print::line(format_args!("  warning    {}", print::FORGEABLE));
     }
     if let Some(verdict) = &judged.verdict {
-        return words::facts(verdict);
+        return report::facts(verdict);
     }
     let plugin = print::foreign(judged.plugin.as_deref().unwrap_or_default());
     print::line(format_args!(
@@ -143,14 +143,13 @@ fn in_short(judged: &BundleVerdict) {
     let remarks = [
         judged.forgeable.then(|| print::FORGEABLE.to_owned()),
         ceremony.map(print::trusted_ceremony),
+        judged.verdict.as_ref().map(|verdict| {
+            report::unknown_key(verdict).unwrap_or_else(|| verdict.trust_sentence())
+        }),
         judged
             .verdict
             .as_ref()
-            .map(|verdict| words::unknown_key(verdict).unwrap_or_else(|| verdict.trust_sentence())),
-        judged
-            .verdict
-            .as_ref()
-            .and_then(words::publication)
+            .and_then(report::publication)
             .map(|(_, text)| text.to_owned()),
     ];
     match Vec::from_iter(remarks.into_iter().flatten()).join("; ") {

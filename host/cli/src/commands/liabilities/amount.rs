@@ -23,13 +23,16 @@ impl From<Mark> for amount::Mark {
 
 /// A balance with just the decimal places that it needs.
 #[derive(Clone, Copy)]
-pub(super) struct Exact {
+pub(super) struct ExactAmount {
     pub(super) digits: u128,
     places: u32,
 }
 
 /// A cell's value and its currency. An error completes the words "the balance".
-pub(super) fn read(cell: &str, mark: Option<amount::Mark>) -> anyhow::Result<(Exact, String)> {
+pub(super) fn read(
+    cell: &str,
+    mark: Option<amount::Mark>,
+) -> anyhow::Result<(ExactAmount, String)> {
     let advise = |fault| match fault {
         Fault::Empty => anyhow!("{fault}: write 0, or remove the row"),
         Fault::Negative => {
@@ -54,12 +57,12 @@ pub(super) fn read(cell: &str, mark: Option<amount::Mark>) -> anyhow::Result<(Ex
         .map_err(advise)?
         .parse()
         .unwrap_or(u128::MAX);
-    Ok((Exact { digits, places }, written.currency))
+    Ok((ExactAmount { digits, places }, written.currency))
 }
 
 /// An asset's balances, each with its line, in units of 10^-decimals. A refusal advises only decimals that fit all.
 pub(super) fn units(
-    balances: &[(u64, Exact)],
+    balances: &[(u64, ExactAmount)],
     asset: Option<&str>,
     decimals: u32,
 ) -> anyhow::Result<Vec<u128>> {

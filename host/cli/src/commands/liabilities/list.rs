@@ -11,7 +11,7 @@ use aureole_proof_file::limits::INPUTS_MAX;
 use aureole_verify::amount::{self as written, Written};
 use clap::Args;
 
-use super::amount::{self, Exact, Mark};
+use super::amount::{self, ExactAmount, Mark};
 use super::columns::Columns;
 use super::{file_name, sums};
 use crate::commands::table::{Row, name_lines, with_line_feeds};
@@ -91,7 +91,7 @@ struct AssetRows {
     /// The first currency that a cell has, with its line.
     currency: Option<(String, u64)>,
     /// Each with its line.
-    balances: Vec<(u64, Exact)>,
+    balances: Vec<(u64, ExactAmount)>,
     /// For each customer's place, the index of their balance.
     owners: BTreeMap<usize, usize>,
 }
@@ -258,7 +258,7 @@ impl AssetRows {
         &mut self,
         line: u64,
         owner: usize,
-        balance: Exact,
+        balance: ExactAmount,
         currency: &str,
     ) -> anyhow::Result<()> {
         if !currency.is_empty() {

@@ -14,7 +14,7 @@ use serde_json::json;
 
 use crate::bundle::Bundle;
 use crate::cache::{or_temporary, params_dir};
-use crate::commands::{Context, verify::here::published};
+use crate::commands::{Context, verify::offline::published};
 use crate::{print, progress};
 
 const FOREIGN: &str = "its key is not that of Aureole's own plugin `member`";

@@ -71,12 +71,12 @@ struct Answer {
     groups: Vec<Group>,
     more: u64,
     /// Where it was asked for.
-    freedom: Option<Freedom>,
+    freedom: Option<DegreesOfFreedom>,
 }
 
 /// In how many independent ways everything can be moved together.
 #[derive(Debug, Serialize)]
-struct Freedom {
+struct DegreesOfFreedom {
     directions: u64,
     expected: u64,
     /// One cell for each direction.
@@ -153,12 +153,16 @@ async fn watched(
 }
 
 #[cfg(not(feature = "audit"))]
-async fn count(_: &Recorded, _: Witness, _: u64) -> anyhow::Result<Freedom> {
+async fn count(_: &Recorded, _: Witness, _: u64) -> anyhow::Result<DegreesOfFreedom> {
     bail!("this program was built without `--free`: build it with its default features")
 }
 
 #[cfg(feature = "audit")]
-async fn count(recorded: &Recorded, witness: Witness, expected: u64) -> anyhow::Result<Freedom> {
+async fn count(
+    recorded: &Recorded,
+    witness: Witness,
+    expected: u64,
+) -> anyhow::Result<DegreesOfFreedom> {
     let circuit = recorded.recording.circuit.clone();
     let counted =
         tokio::task::spawn_blocking(move || aureole_audit::freedom(circuit.circuit(), &witness))
@@ -178,7 +182,7 @@ async fn count(recorded: &Recorded, witness: Witness, expected: u64) -> anyhow::
             format!("{name} in '{}'", region.name)
         })
     });
-    Ok(Freedom {
+    Ok(DegreesOfFreedom {
         directions: counted.directions as u64,
         expected,
         cells: cells.collect(),

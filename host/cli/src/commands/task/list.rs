@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use aureole_client::rest::{TaskPage, Timestamp};
 use aureole_client::{Sort, TaskQuery};
 
-use crate::arguments::{List, Moment, Order, Output};
+use crate::arguments::{List, Order, Output, PastTime};
 use crate::commands::Context;
 use crate::print;
 
@@ -73,10 +73,10 @@ fn query(options: List) -> anyhow::Result<TaskQuery> {
 }
 
 /// The instant that a moment means.
-fn instant(given: Moment) -> anyhow::Result<Timestamp> {
+fn instant(given: PastTime) -> anyhow::Result<Timestamp> {
     let ago = match given {
-        Moment::At(instant) => return Ok(instant),
-        Moment::Ago(ago) => ago,
+        PastTime::At(instant) => return Ok(instant),
+        PastTime::Ago(ago) => ago,
     };
     let now = SystemTime::now()
         .duration_since(UNIX_EPOCH)

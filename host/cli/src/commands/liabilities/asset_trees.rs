@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::list::{Accounts, Balance, Customer};
 
 /// A list with its trees.
-pub(super) struct Books<'a> {
+pub(super) struct AssetTrees<'a> {
     pub(super) accounts: &'a Accounts,
     date: Option<&'a str>,
     seed: Fp,
@@ -21,13 +21,13 @@ pub(super) struct Books<'a> {
     pub(super) roots: Vec<String>,
 }
 
-impl<'a> Books<'a> {
+impl<'a> AssetTrees<'a> {
     pub(super) fn new(
         accounts: &'a Accounts,
         date: Option<&'a str>,
         seed: Fp,
     ) -> anyhow::Result<Self> {
-        let mut books = Self {
+        let mut asset_trees = Self {
             accounts,
             date,
             seed,
@@ -37,9 +37,13 @@ impl<'a> Books<'a> {
         let mut leaves = vec![Vec::new(); accounts.assets.len()];
         for customer in &accounts.customers {
             for balance in &customer.balances {
-                let account = Account::new(&books.account(customer, balance))
+                let account = Account::new(&asset_trees.account(customer, balance))
                     .map_err(|fault| anyhow!("line {}: the account {fault}", customer.line))?;
-                let leaf = Node::leaf(account, books.salt(balance), Fp::from_u128(balance.units));
+                let leaf = Node::leaf(
+                    account,
+                    asset_trees.salt(balance),
+                    Fp::from_u128(balance.units),
+                );
                 leaves[balance.asset].push(leaf);
             }
         }
@@ -47,12 +51,12 @@ impl<'a> Books<'a> {
             let tree = SumTree::new(leaves).context("an asset has too many accounts or units")?;
             // One proof has one depth, so the plugin raises a lower tree with empty siblings.
             let empty = vec![Node::default(); (accounts.depth() - tree.depth()) as usize];
-            books
+            asset_trees
                 .roots
                 .push(to_hex(tree.top().top(0, &empty).root(asset.decimals)));
-            books.trees.push(tree);
+            asset_trees.trees.push(tree);
         }
-        Ok(books)
+        Ok(asset_trees)
     }
 
     /// The plugin's input for one balance.
