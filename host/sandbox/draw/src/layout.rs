@@ -23,7 +23,7 @@ use aureole_ir::{Annotations, CheckedCircuit};
 use crate::names::class_name;
 use crate::picture::{Align, Colour, Picture, Shape, Size};
 use axis::Axis;
-use columns::{Columns, Holds};
+use columns::{CellContents, Columns};
 
 const LEFT: f64 = 64.0;
 const TOP: f64 = 112.0;
@@ -60,7 +60,7 @@ pub fn layout(circuit: &CheckedCircuit, annotations: &Annotations, title: &str) 
 
     painter.heading(circuit, used, title);
     columns.paint_heads(&mut painter, TOP);
-    let holds = Holds::new(circuit.circuit(), annotations, &classes, &axis);
+    let holds = CellContents::new(circuit.circuit(), annotations, &classes, &axis);
     columns.paint_bodies(&mut painter, &axis, &holds, &classes);
     axis.paint_rows(&mut painter, LEFT, columns.right());
     boxes::paint(

@@ -1,11 +1,11 @@
 //! Checks a component's bytes before they reach the compiler.
 //!
-//! Nothing here executes, compiles or instantiates: `wasmparser` only. Two passes: a census
+//! Nothing here executes, compiles or instantiates: `wasmparser` only. Two passes: a count
 //! that counts and refuses at the limits, then full validation with exactly the features the
 //! engine has. A component that passes both is well formed, has the imports and exports of our
 //! world by name, and is cheap enough to be given to Cranelift in a child process.
 
-mod census;
+mod counts;
 mod error;
 mod world;
 
@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use wasmparser::{Validator, WasmFeatures};
 
 pub use self::error::ScanError;
-use self::{census::Census, error::refusal_of};
+use self::{counts::ItemCounts, error::refusal_of};
 use crate::limits::Limits;
 
 /// The WebAssembly features a plugin may use; `engine` switches on the same ones.
@@ -89,13 +89,13 @@ pub(crate) fn scan_with(
     validate: impl Fn(&[u8]) -> Result<(), ScanError>,
 ) -> Result<ScanReport, ScanError> {
     check_kind(bytes, limits)?;
-    let census = Census::take(bytes, limits)?;
+    let counts = ItemCounts::take(bytes, limits)?;
     validate(bytes)?;
-    let contract = world::check(&census.imports, &census.exports)?;
-    let mut report = census.report;
+    let contract = world::check(&counts.imports, &counts.exports)?;
+    let mut report = counts.report;
     report.bytes = length(bytes);
     report.contract = contract;
-    report.imports = census.imports.into_iter().map(|item| item.name).collect();
+    report.imports = counts.imports.into_iter().map(|item| item.name).collect();
     Ok(report)
 }
 

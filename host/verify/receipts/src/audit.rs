@@ -160,7 +160,7 @@ pub fn audit<R: TileReader>(
     if let Some(earlier) = earlier {
         compare_heads(earlier, checkpoint)?;
     }
-    let mut walk = Walk {
+    let mut walk = AuditState {
         reader,
         size: head.size,
         writer: Writer::new(),
@@ -221,7 +221,7 @@ fn compare_heads<E: Error + 'static>(
 }
 
 /// The state of a running audit.
-struct Walk<'r, R> {
+struct AuditState<'r, R> {
     reader: &'r R,
     size: u64,
     /// The log, rebuilt from the leaves read so far.
@@ -230,9 +230,9 @@ struct Walk<'r, R> {
     tiles: u64,
 }
 
-// === impl Walk ===
+// === impl AuditState ===
 
-impl<R: TileReader> Walk<'_, R> {
+impl<R: TileReader> AuditState<'_, R> {
     /// Checks one bundle against its tile and appends its leaves.
     fn bundle(&mut self, index: u64, earlier: Option<&Head>) -> Result<(), AuditError<R::Error>> {
         let hashes = TileKind::Hashes { level: 0 };

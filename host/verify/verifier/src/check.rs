@@ -6,7 +6,7 @@ use aureole_ir::{Backend, CheckedCircuit, Circuit};
 use aureole_proof_file::{Presentation, ProofFile};
 use serde_json::Value;
 
-use crate::comparison::{Comparison, Unmet};
+use crate::comparison::{Comparison, ComparisonFailure};
 use crate::error::quoted;
 use crate::limits::WORK_DEFAULT;
 use crate::public_inputs::PublicInputs;
@@ -164,8 +164,10 @@ fn difference(
     let published = options.published.iter().try_for_each(|it| it.check(proof));
     match published.and_then(|()| proof.check(&recipient.expect)) {
         Ok(()) => Ok(None),
-        Err(Unmet::Differs(message)) => Ok(Some(Reason::new(ReasonCode::Expectation, message))),
-        Err(Unmet::Unreadable(message)) => Err(Error::Recipient(message)),
+        Err(ComparisonFailure::Differs(message)) => {
+            Ok(Some(Reason::new(ReasonCode::Expectation, message)))
+        }
+        Err(ComparisonFailure::Unreadable(message)) => Err(Error::Recipient(message)),
     }
 }
 

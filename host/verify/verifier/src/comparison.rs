@@ -8,7 +8,7 @@ use crate::error::quoted;
 use crate::{Expectation, PublicValue, reading};
 
 /// Why a comparison did not pass.
-pub(crate) enum Unmet {
+pub(crate) enum ComparisonFailure {
     /// The proof has another value.
     Differs(String),
     /// The recipient must write the value in another way.
@@ -40,7 +40,7 @@ impl Comparison<'_> {
     }
 
     /// Checks the expectations for each input, or for that of the expected asset.
-    pub(crate) fn check(&self, expect: &[Expectation]) -> Result<(), Unmet> {
+    pub(crate) fn check(&self, expect: &[Expectation]) -> Result<(), ComparisonFailure> {
         let mut inputs = Vec::from_iter(self.inputs);
         if self.has_assets() {
             let all = Vec::from_iter(inputs.iter().filter_map(|it| shown(it, "asset"))).join(", ");
@@ -52,14 +52,14 @@ impl Comparison<'_> {
                 [Expectation { name, value }] => {
                     inputs.retain(|input| find(input, name).is_some_and(|it| has_text(it, value)));
                     if inputs.is_empty() {
-                        return Err(Unmet::Differs(format!(
+                        return Err(ComparisonFailure::Differs(format!(
                             "{has}, and you expected {}",
                             quoted(value)
                         )));
                     }
                 }
                 _ => {
-                    return Err(Unmet::Unreadable(format!(
+                    return Err(ComparisonFailure::Unreadable(format!(
                         "{has}: name one of them, with the expectation asset=NAME"
                     )));
                 }
@@ -80,21 +80,21 @@ impl Comparison<'_> {
         name: &str,
         value: &str,
         source: &str,
-    ) -> Result<(), Unmet> {
+    ) -> Result<(), ComparisonFailure> {
         let Some(found) = find(input, name) else {
             let names = Vec::from_iter(input.iter().map(|it| it.name.as_str())).join(", ");
             let name = quoted(name);
-            return Err(Unmet::Differs(format!(
+            return Err(ComparisonFailure::Differs(format!(
                 "{source} `{name}`, and the proof's public inputs are: {names}"
             )));
         };
         let (is, wanted) = (found.values.join(", "), quoted(value));
         match self.has_value(input, found, value) {
             Ok(true) => Ok(()),
-            Ok(false) => Err(Unmet::Differs(format!(
+            Ok(false) => Err(ComparisonFailure::Differs(format!(
                 "`{name}` is {is}, and {source} {wanted}"
             ))),
-            Err(fault) => Err(Unmet::Unreadable(format!(
+            Err(fault) => Err(ComparisonFailure::Unreadable(format!(
                 "{source} {name}={wanted}, which {fault}"
             ))),
         }

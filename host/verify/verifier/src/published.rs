@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use serde::Deserialize;
 
-use crate::comparison::{Comparison, Unmet, shown};
+use crate::comparison::{Comparison, ComparisonFailure, shown};
 use crate::error::quoted;
 use crate::limits::PUBLISHED_BYTES_MAX;
 use crate::{Error, PublicValue, reading};
@@ -49,13 +49,13 @@ pub(crate) fn measure_of(plugin: &str) -> Option<&'static str> {
 
 impl Published {
     /// Checks that each input is of the published list or group.
-    pub(crate) fn check(&self, proof: &Comparison<'_>) -> Result<(), Unmet> {
+    pub(crate) fn check(&self, proof: &Comparison<'_>) -> Result<(), ComparisonFailure> {
         // `lean-imt` has a root too, and needs no member's secret.
         if let Some(plugin) = proof
             .plugin
             .filter(|it| measure_of(it) != Some(self.measure))
         {
-            return Err(Unmet::Differs(format!(
+            return Err(ComparisonFailure::Differs(format!(
                 "the published file is not for proofs of the plugin `{plugin}`"
             )));
         }
@@ -65,11 +65,15 @@ impl Published {
             .try_for_each(|input| self.check_input(proof, input))
     }
 
-    fn check_input(&self, proof: &Comparison<'_>, input: &[PublicValue]) -> Result<(), Unmet> {
+    fn check_input(
+        &self,
+        proof: &Comparison<'_>,
+        input: &[PublicValue],
+    ) -> Result<(), ComparisonFailure> {
         let has = |name, text: Option<&str>| shown(input, name) == text.map(reading::quote);
         let differs = |name| {
             let found = shown(input, name).unwrap_or_else(|| "missing".to_owned());
-            Unmet::Differs(format!("`{name}` is {found}, unlike in the published file"))
+            ComparisonFailure::Differs(format!("`{name}` is {found}, unlike in the published file"))
         };
         if !has("date", self.date.as_deref()) {
             return Err(differs("date"));

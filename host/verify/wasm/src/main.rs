@@ -20,7 +20,7 @@ use serde_json::json;
 const SHIPPED: &[u8] = include_bytes!("../pasta.params");
 const SHIPPED_K_MIN: u32 = 4;
 
-struct Shipped;
+struct BundledParameters;
 
 fn shipped(k: u32) -> Option<&'static [u8]> {
     // A file has k, two points for each row and two more.
@@ -29,7 +29,7 @@ fn shipped(k: u32) -> Option<&'static [u8]> {
     SHIPPED.get(start..)?.get(..bytes(k))
 }
 
-impl Parameters for Shipped {
+impl Parameters for BundledParameters {
     fn has_pasta(&self, k: u32) -> bool {
         shipped(k).is_some()
     }
@@ -70,5 +70,10 @@ fn judge() -> Result<Verdict, Cause> {
     options.published = published.as_deref().map(str::parse).transpose()?;
     options.max_work = max_work;
     let file = ProofFile::read(&file)?;
-    Ok(verify_with(&file, &recipient, &options, &Shipped)?)
+    Ok(verify_with(
+        &file,
+        &recipient,
+        &options,
+        &BundledParameters,
+    )?)
 }

@@ -49,7 +49,7 @@ pub(super) struct Columns {
 }
 
 /// What each row of each column holds, as a code: zero is nothing.
-pub(super) struct Holds {
+pub(super) struct CellContents {
     of_column: BTreeMap<(Kind, u32), Vec<Run>>,
     regions: BTreeMap<Column, Vec<Run>>,
 }
@@ -191,7 +191,7 @@ impl Columns {
         &self,
         painter: &mut Painter,
         axis: &Axis,
-        holds: &Holds,
+        holds: &CellContents,
         classes: &Classes,
     ) {
         for slot in &self.slots {
@@ -223,7 +223,7 @@ impl Columns {
     }
 
     /// How full each column is.
-    pub(super) fn paint_feet(&self, painter: &mut Painter, axis: &Axis, holds: &Holds) {
+    pub(super) fn paint_feet(&self, painter: &mut Painter, axis: &Axis, holds: &CellContents) {
         for slot in &self.slots {
             let share = percent(holds.rows(slot), axis.usable.into());
             if Size::Small.width(&share) + 3.0 <= slot.width {
@@ -313,9 +313,9 @@ impl Kind {
     }
 }
 
-// === impl Holds ===
+// === impl CellContents ===
 
-impl Holds {
+impl CellContents {
     pub(super) fn new(
         circuit: &Circuit,
         annotations: &Annotations,

@@ -44,7 +44,7 @@ thread_local! {
 pub(super) type Challenges = [Vec<(u64, u64, u64, u64)>];
 
 /// What `witness` answers.
-pub(super) type Answered<L> = Result<Answer<Values<L>>, PluginError>;
+pub(super) type WitnessResult<L> = Result<Answer<Values<L>>, PluginError>;
 
 /// The contract's `witness`, field by field.
 #[derive(ComponentType, Lift)]
@@ -120,7 +120,7 @@ pub(super) fn call(
     answer
 }
 
-fn parts<L>((answered,): (Answered<L>,)) -> Result<(Witness, Option<usize>), PluginError> {
+fn parts<L>((answered,): (WitnessResult<L>,)) -> Result<(Witness, Option<usize>), PluginError> {
     let answer = answered?;
     let witness = Witness {
         advice_rows: answer.advice_rows,

@@ -12,7 +12,7 @@ use crate::limits::{Limits, TEXT_BYTES};
 /// A store's data.
 pub(crate) struct Host {
     pub(crate) limiter: Limiter,
-    pub(crate) log: LogBook,
+    pub(crate) log: LogBuffer,
 }
 
 /// Grants memory and tables up to the limits. Beyond them the call ends: an allocator that is
@@ -27,7 +27,7 @@ pub(crate) struct Limiter {
 }
 
 /// The log of one call while it runs.
-pub(crate) struct LogBook {
+pub(crate) struct LogBuffer {
     log: Log,
     bytes: u64,
     bytes_limit: u64,
@@ -82,7 +82,7 @@ impl Host {
                 memory_bytes: 0,
                 prefault: Prefault::default(),
             },
-            log: LogBook {
+            log: LogBuffer {
                 log: Log::default(),
                 bytes: 0,
                 bytes_limit: limits.log_bytes,
@@ -129,9 +129,9 @@ impl ResourceLimiter for Limiter {
     }
 }
 
-// === impl LogBook ===
+// === impl LogBuffer ===
 
-impl LogBook {
+impl LogBuffer {
     /// Counts a call of the import, which costs even when nothing is kept.
     pub(crate) fn count_call(&mut self) -> Result<(), LimitHit> {
         self.calls += 1;

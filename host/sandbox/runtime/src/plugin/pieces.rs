@@ -15,7 +15,7 @@ use wasmtime::{
 use super::{
     Host,
     bindings::{Fill, PIECES_V0_3, PluginError, PublicInput, v0_2},
-    handover::{Answered, Challenges, Copied, Pieces},
+    handover::{Challenges, Copied, Pieces, WitnessResult},
     prefault::Locator,
 };
 
@@ -48,7 +48,7 @@ pub(crate) enum CircuitError {
 }
 
 type CircuitFunc<'a> = TypedFunc<(&'a str,), (Result<Circuit, CircuitError>,)>;
-type WitnessFunc<'a> = TypedFunc<(Locator<'a>, &'a str, &'a Challenges), (Answered<Pieces>,)>;
+type WitnessFunc<'a> = TypedFunc<(Locator<'a>, &'a str, &'a Challenges), (WitnessResult<Pieces>,)>;
 
 /// The interface's functions in an instance.
 pub(super) struct InPieces {

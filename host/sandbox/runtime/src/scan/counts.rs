@@ -18,7 +18,7 @@ use crate::limits::{INSTANCES, Limits, PARAMS, RESULTS};
 const PAGE: u64 = 1 << 16;
 
 /// Everything counted, and the names at the component's own border.
-pub(super) struct Census {
+pub(super) struct ItemCounts {
     pub(super) report: ScanReport,
     pub(super) imports: Vec<Import>,
     pub(super) exports: Vec<Export>,
@@ -40,11 +40,11 @@ struct Scope {
     bodies: usize,
 }
 
-// === impl Census ===
+// === impl ItemCounts ===
 
-impl Census {
+impl ItemCounts {
     pub(super) fn take(bytes: &[u8], limits: &Limits) -> Result<Self, ScanError> {
-        let mut census = Self {
+        let mut counts = Self {
             report: ScanReport::default(),
             imports: Vec::new(),
             exports: Vec::new(),
@@ -54,9 +54,9 @@ impl Census {
             open: Vec::new(),
         };
         for payload in Parser::new(0).parse_all(bytes) {
-            census.payload(&payload?, limits)?;
+            counts.payload(&payload?, limits)?;
         }
-        Ok(census)
+        Ok(counts)
     }
 
     fn payload(&mut self, payload: &Payload<'_>, limits: &Limits) -> Result<(), ScanError> {
