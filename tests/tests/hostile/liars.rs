@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use aureole_api::internal::v1::{self, workers_client::WorkersClient};
 use aureole_coordinator::{
-    CircuitKey, Claim, Config, Coordinator, DialNothing, InputKeys, KeyError, SystemClock, Verdict,
+    CircuitKey, Claim, Config, Coordinator, InputKeys, KeyError, NoDialer, SystemClock, Verdict,
     Verifier, VerifyError,
 };
 use aureole_ir::{CheckedCircuit, Limits};
@@ -163,7 +163,7 @@ impl Scene {
             }),
             Arc::new(OneKey),
             Arc::new(SystemClock::default()),
-            Arc::new(DialNothing),
+            Arc::new(NoDialer),
         )
         .await?;
         make_ready(&coordinator, facts).await?;

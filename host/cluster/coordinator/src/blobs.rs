@@ -38,8 +38,10 @@ pub use collect::{
     collect_everywhere,
 };
 pub use direct::DirectService;
-pub(crate) use keeper::UpkeepSeen;
-pub use keeper::{ArchivedBlobs, ArchivedPage, Keeper, KeeperConfig, StorageFault, Upkeep};
+pub(crate) use keeper::UpkeepWatch;
+pub use keeper::{
+    ArchivedBlobs, ArchivedPage, BlobMaintainer, BlobMaintainerConfig, StorageFault, Upkeep,
+};
 pub use keys::{InputStatus, KeyRing, KeysError};
 pub use limits::COLLECTED_LISTED_MAX;
 pub use moving::{MoveError, move_blobs};

@@ -15,11 +15,11 @@ use crate::machine::Facts;
 pub(crate) struct LedgerClock {
     clocks: Arc<dyn Clock>,
     facts: Arc<Facts>,
-    steady: Mutex<Steady>,
+    steady: Mutex<ClockState>,
 }
 
 #[derive(Debug)]
-struct Steady {
+struct ClockState {
     clock: SteadyClock,
     /// Whether the warning about a wrong wall clock was logged.
     told: bool,
@@ -29,7 +29,7 @@ struct Steady {
 
 impl LedgerClock {
     pub(crate) fn new(clocks: Arc<dyn Clock>, facts: Arc<Facts>) -> Self {
-        let steady = Mutex::new(Steady {
+        let steady = Mutex::new(ClockState {
             clock: SteadyClock::new(clocks.read()),
             told: false,
         });

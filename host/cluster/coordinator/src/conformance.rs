@@ -24,7 +24,7 @@ use aureole_ledger::commands::RegisterPlugin;
 use aureole_ledger::{Command, Digest, Outcome, TaskId, TenantId};
 use aureole_store::TileLog;
 
-use crate::dial::DialNothing;
+use crate::dial::NoDialer;
 use crate::identity::Identity;
 use crate::limits::SNAPSHOT_BYTES_MAX;
 use crate::log::{
@@ -509,7 +509,7 @@ async fn a_member_without_an_address_is_unreachable() {
     let dir = tempfile::tempdir().unwrap();
     let log = LogStore::open(dir.path()).unwrap();
     let snapshots = SnapshotFile::open(dir.path()).unwrap();
-    let dial = Arc::new(DialNothing);
+    let dial = Arc::new(NoDialer);
     let mut network = Network::new(
         identity.into(),
         dial,

@@ -29,7 +29,7 @@ use crate::dial::Dial;
 use crate::events::Event;
 use crate::fallbacks::Fallbacks;
 use crate::fitness::hand_over_when_unfit;
-use crate::group::{Behind, LeaderWatch};
+use crate::group::{LeaderWatch, MayBeStale};
 use crate::hub::{Hub, WorkerStatus};
 use crate::inner::Inner;
 use crate::limits::{MESSAGE_BYTES_MAX, START_PATIENCE};
@@ -39,7 +39,7 @@ use crate::placement::Placement;
 use crate::planner;
 use crate::proposer::ProposeError;
 use crate::raft::Metrics;
-use crate::stalls::Stalls;
+use crate::stalls::StallDetector;
 use crate::start::{self, StartError, Started};
 use crate::traces::TraceContexts;
 use crate::verify::{InputKeys, SharedVerifier, Verifier};
@@ -123,9 +123,9 @@ impl Coordinator {
             facts,
             hub: Hub::default(),
             placement: Placement::default(),
-            stalls: Stalls::default(),
+            stalls: StallDetector::default(),
             traces: TraceContexts::default(),
-            turns: Arc::default(),
+            proof_locks: Arc::default(),
             fallbacks: Fallbacks::default(),
             proposer,
             depot,
@@ -309,9 +309,9 @@ impl Coordinator {
     /// just started may not have read its own log yet.
     ///
     /// # Errors
-    /// [`Behind`]: there is no leader, the leader does not answer, or this member does not catch up in half a
+    /// [`MayBeStale`]: there is no leader, the leader does not answer, or this member does not catch up in half a
     /// minute.
-    pub async fn caught_up(&self) -> Result<(), Behind> {
+    pub async fn caught_up(&self) -> Result<(), MayBeStale> {
         self.inner.group.caught_up().await
     }
 

@@ -29,9 +29,9 @@ pub trait Dial: Send + Sync + fmt::Debug + 'static {
 
 /// Refuses every connection. For a group of one.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct DialNothing;
+pub struct NoDialer;
 
-impl Dial for DialNothing {
+impl Dial for NoDialer {
     fn channel(&self, address: &str) -> Result<Channel, DialError> {
         Err(DialError {
             address: address.to_owned(),

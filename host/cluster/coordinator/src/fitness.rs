@@ -12,7 +12,7 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::time::{Instant, sleep};
 
-use crate::blobs::{StorageFault, UpkeepSeen};
+use crate::blobs::{StorageFault, UpkeepWatch};
 use crate::group::Group;
 use crate::limits::{FITNESS_EVERY, TRANSFER_PATIENCE};
 use crate::members::{Origin, Verb};
@@ -23,7 +23,7 @@ pub(crate) const UNFIT_HEADER: &str = "aureole-unfit";
 
 /// Why a member could not work as the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Unfit {
+pub(crate) enum HealthFault {
     DiskHangs,
     /// The threads that serve workers and gateways run no task. Raft has a thread of its own.
     Blocked,
@@ -33,15 +33,15 @@ pub(crate) enum Unfit {
 
 /// The state of the parts that a leader needs.
 #[derive(Debug, Default)]
-pub(crate) struct Fitness {
+pub(crate) struct MemberHealth {
     disk_hangs: Arc<AtomicBool>,
     is_blocked: AtomicBool,
     /// Since when no verifier can be started.
     verifier_down: Mutex<Option<Instant>>,
-    pub(crate) upkeep: UpkeepSeen,
+    pub(crate) upkeep: UpkeepWatch,
 }
 
-impl fmt::Display for Unfit {
+impl fmt::Display for HealthFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::DiskHangs => f.write_str("the coordinator's disk hangs"),
@@ -52,9 +52,9 @@ impl fmt::Display for Unfit {
     }
 }
 
-// === impl Fitness ===
+// === impl MemberHealth ===
 
-impl Fitness {
+impl MemberHealth {
     pub(crate) fn new(disk_hangs: Arc<AtomicBool>) -> Self {
         Self {
             disk_hangs,
@@ -63,15 +63,15 @@ impl Fitness {
     }
 
     /// Returns why this member could not work as the leader.
-    pub(crate) fn unfit(&self) -> Option<Unfit> {
+    pub(crate) fn unfit(&self) -> Option<HealthFault> {
         if self.disk_hangs() {
-            Some(Unfit::DiskHangs)
+            Some(HealthFault::DiskHangs)
         } else if self.is_blocked.load(Ordering::Relaxed) {
-            Some(Unfit::Blocked)
+            Some(HealthFault::Blocked)
         } else if self.verifier_down().is_some() {
-            Some(Unfit::Verifier)
+            Some(HealthFault::Verifier)
         } else {
-            self.upkeep.get()?.borrow().fault.map(Unfit::Storage)
+            self.upkeep.get()?.borrow().fault.map(HealthFault::Storage)
         }
     }
 
@@ -106,7 +106,7 @@ impl Fitness {
         let mut down = self.verifier();
         if down.is_none() {
             *down = Some(Instant::now());
-            tracing::error!(reason, "{}", Unfit::Verifier);
+            tracing::error!(reason, "{}", HealthFault::Verifier);
             tokio::spawn(Arc::clone(self).await_verifier(Arc::clone(verifier)));
         }
         false
@@ -148,10 +148,10 @@ pub(crate) async fn hand_over_when_unfit(group: Arc<Group>, serving: Handle, lim
         lasted += FITNESS_EVERY;
         let is_due = match unfit {
             // The others test their disks four times in `limit`, and may be about to find the same.
-            Unfit::DiskHangs => lasted > FITNESS_EVERY + limit / 4,
+            HealthFault::DiskHangs => lasted > FITNESS_EVERY + limit / 4,
             // One failed test is not worth a change of leader.
-            Unfit::Storage(_) => lasted >= limit,
-            Unfit::Blocked | Unfit::Verifier => true,
+            HealthFault::Storage(_) => lasted >= limit,
+            HealthFault::Blocked | HealthFault::Verifier => true,
         };
         if is_due
             && group.leads()

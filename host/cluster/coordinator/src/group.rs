@@ -23,12 +23,12 @@ pub(crate) use self::candidacy::stand_when_leaderless;
 pub(crate) use self::founding::{alone, found};
 pub(crate) use self::halt::Halt;
 pub(crate) use self::heartbeats::send_heartbeats_during_writes;
-pub use self::leader::{Ended, Leader, LeaderWatch};
+pub use self::leader::{CoordinatorStopped, Leader, LeaderWatch};
 pub(crate) use self::leader::{leader_of, watch_leader};
-pub use self::reads::Behind;
+pub use self::reads::MayBeStale;
 pub(crate) use self::reads::{Reads, confirm};
 use crate::clock::LedgerClock;
-use crate::fitness::Fitness;
+use crate::fitness::MemberHealth;
 use crate::identity::Identity;
 use crate::machine::Facts;
 use crate::network::Network;
@@ -66,7 +66,7 @@ pub(crate) struct Group {
     pub(crate) misses_leader: watch::Sender<bool>,
     /// Whether Raft has waited too long for one write to the disk. Its metrics are out of date then.
     pub(crate) is_stalled: watch::Receiver<bool>,
-    pub(crate) fitness: Arc<Fitness>,
+    pub(crate) fitness: Arc<MemberHealth>,
     pub(crate) halt: Halt,
     /// Held during a membership change or a transfer of leadership, so that only one runs.
     pub(crate) changing: Mutex<()>,

@@ -57,7 +57,7 @@ impl WorkerStatus {
 
 /// A worker that asks to join.
 #[derive(Clone, Debug)]
-pub(crate) struct Joining {
+pub(crate) struct JoiningWorker {
     pub(crate) id: WorkerId,
     /// Identifies the worker's process.
     pub(crate) instance: Vec<u8>,
@@ -86,7 +86,7 @@ pub(crate) enum JoinRefusal {
 #[derive(Debug)]
 struct Session {
     number: u64,
-    worker: Joining,
+    worker: JoiningWorker,
     heard_at: Millis,
     stream: mpsc::Sender<Assigned>,
 }
@@ -94,7 +94,7 @@ struct Session {
 /// A worker that left, and may only be restarting.
 #[derive(Debug)]
 struct DepartedWorker {
-    worker: Joining,
+    worker: JoiningWorker,
     left_at: Millis,
 }
 
@@ -123,9 +123,9 @@ pub(crate) struct Hub {
     presides: watch::Sender<bool>,
 }
 
-// === impl Joining ===
+// === impl JoiningWorker ===
 
-impl Joining {
+impl JoiningWorker {
     /// Returns the worker as the planner sees it. A disconnected worker gets no tasks.
     fn view(&self, away: bool, now: Millis) -> WorkerView {
         WorkerView {
@@ -236,7 +236,7 @@ impl Hub {
     /// Opens a worker's stream.
     pub(crate) fn join(
         &self,
-        mut worker: Joining,
+        mut worker: JoiningWorker,
         now: Millis,
     ) -> Result<(u64, mpsc::Receiver<Assigned>), JoinRefusal> {
         let mut inner = self.lock();

@@ -6,8 +6,9 @@ use aureole_api::internal::v1;
 use aureole_ledger::{AttemptRef, Command, Outcome};
 use aureole_store::SharedBlobs;
 
-use crate::blobs::UpkeepSeen;
+use crate::blobs::UpkeepWatch;
 use crate::clock::LedgerClock;
+use crate::command_metrics::{CommandSummary, count_times};
 use crate::config::Config;
 use crate::fallbacks::Fallbacks;
 use crate::group::{Group, LeaderWatch, Reads};
@@ -15,13 +16,12 @@ use crate::hub::Hub;
 use crate::machine::Facts;
 use crate::members::AuditRecorder;
 use crate::placement::Placement;
+use crate::proof_locks::ProofLocks;
 use crate::proposer::{ProposeError, Proposer};
 use crate::receipts::CopyCheck;
 use crate::runtime::RaftRuntime;
-use crate::stalls::Stalls;
-use crate::tally::{Note, count_times};
+use crate::stalls::StallDetector;
 use crate::traces::TraceContexts;
-use crate::turns::ProofLocks;
 use crate::verify::{InputKeys, SharedVerifier};
 
 /// What the parts of a coordinator share.
@@ -33,9 +33,9 @@ pub(crate) struct Inner {
     pub(crate) facts: Arc<Facts>,
     pub(crate) hub: Hub,
     pub(crate) placement: Placement,
-    pub(crate) stalls: Stalls,
+    pub(crate) stalls: StallDetector,
     pub(crate) traces: TraceContexts,
-    pub(crate) turns: Arc<ProofLocks>,
+    pub(crate) proof_locks: Arc<ProofLocks>,
     pub(crate) fallbacks: Fallbacks,
     pub(crate) proposer: Proposer,
     pub(crate) audit: AuditRecorder,
@@ -46,7 +46,7 @@ pub(crate) struct Inner {
     pub(crate) reads: Reads,
     pub(crate) leader: LeaderWatch,
     /// The counters of this member's disk upkeep.
-    pub(crate) upkeep: UpkeepSeen,
+    pub(crate) upkeep: UpkeepWatch,
     /// The last field, because its tasks must end after all other users of this member.
     pub(crate) runtime: RaftRuntime,
 }
@@ -64,8 +64,8 @@ impl Inner {
     pub(crate) async fn propose(&self, command: Command) -> Result<Outcome, ProposeError> {
         let meters = &self.config.meters;
         let note = match meters.is_silent() {
-            true => Note::Nothing,
-            false => Note::of(&command),
+            true => CommandSummary::Nothing,
+            false => CommandSummary::of(&command),
         };
         let outcome = self.proposer.propose(command).await?;
         if let Some(done) = note.count(&outcome, meters) {

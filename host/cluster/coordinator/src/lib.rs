@@ -8,8 +8,8 @@
 
 mod batch;
 pub mod blobs;
-mod chance;
 mod clock;
+mod command_metrics;
 mod config;
 #[cfg(test)]
 mod conformance;
@@ -26,35 +26,35 @@ mod identity;
 mod inner;
 mod limits;
 mod log;
+#[cfg(test)]
+mod log_damage;
 mod machine;
 mod members;
 mod network;
 mod placement;
 mod planner;
+mod proof_locks;
 mod proposer;
 mod raft;
 pub mod receipts;
 #[cfg(test)]
 mod refusals;
-#[cfg(test)]
-mod rot;
+mod rng;
 mod runtime;
 mod snapshot;
 mod stalls;
 mod start;
-mod tally;
 mod timeouts;
 mod traces;
-mod turns;
 mod verify;
 mod wire;
 mod workers;
 
 pub use config::{Clock, Config, Founding, Simulation, SystemClock};
 pub use coordinator::{ClaimError, Coordinator, DiskUse, TaskView};
-pub use dial::{Dial, DialError, DialNothing};
+pub use dial::{Dial, DialError, NoDialer};
 pub use events::Event;
-pub use group::{Behind, Ended, Leader, LeaderWatch};
+pub use group::{CoordinatorStopped, Leader, LeaderWatch, MayBeStale};
 pub use hub::WorkerStatus;
 pub use log::LogError;
 pub use members::{ClusterStatus, MemberError, MemberStatus, MembersService, Requester};

@@ -39,13 +39,13 @@ use openraft::{LogState, OptionalSend, RaftLogReader, StorageIOError};
 use tokio::sync::oneshot;
 
 use self::change::Change;
-pub(crate) use self::change::Raw;
+pub(crate) use self::change::RawBytes;
 #[cfg(test)]
 pub(crate) use self::entry::newer_for_tests;
 pub(crate) use self::entry::{decode_entry, encode_entry};
 pub use self::error::LogError;
 pub(crate) use self::journal::FILE;
-use self::journal::Fresh;
+use self::journal::NewJournal;
 use self::memory::{EntrySource, Memory};
 use self::reader::Reader;
 use self::writer::{Contents, Job, Shared, Writer, locked};
@@ -76,17 +76,17 @@ pub(crate) struct WriteTime {
 
 /// Knows the position of the newest entry and the time of the newest write, for as long as the log is open.
 #[derive(Clone)]
-pub(crate) struct Newest(Weak<Mutex<Contents>>);
+pub(crate) struct LogTail(Weak<Mutex<Contents>>);
 
-impl Debug for Newest {
+impl Debug for LogTail {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Newest").field(&self.position()).finish()
+        f.debug_tuple("LogTail").field(&self.position()).finish()
     }
 }
 
-// === impl Newest ===
+// === impl LogTail ===
 
-impl Newest {
+impl LogTail {
     pub(crate) fn position(&self) -> Option<LogId> {
         locked(&self.0.upgrade()?).memory.last()
     }
@@ -113,7 +113,7 @@ impl LogStore {
         let held = hold(dir)?;
         let path = dir.join(FILE);
         if !path.try_exists().map_err(folder)? {
-            Fresh::begin(dir)?.finish()?;
+            NewJournal::begin(dir)?.finish()?;
         }
         let memory = read(&path)?;
         let old = File::open(&path).map_err(folder)?;
@@ -132,8 +132,8 @@ impl LogStore {
     }
 
     /// Returns a handle to the newest entry's position. It does not keep the log open.
-    pub(crate) fn newest(&self) -> Newest {
-        Newest(Arc::downgrade(&self.shared))
+    pub(crate) fn newest(&self) -> LogTail {
+        LogTail(Arc::downgrade(&self.shared))
     }
 
     /// Returns the last purged entry.
@@ -252,7 +252,7 @@ fn read(path: &Path) -> Result<Memory, LogError> {
 /// Writes a log of records as they are given.
 #[cfg(test)]
 pub(crate) fn records_for_tests(dir: &Path, records: &[Vec<u8>]) {
-    let mut fresh = Fresh::begin(dir).unwrap_or_else(|error| unreachable!("{error}"));
+    let mut fresh = NewJournal::begin(dir).unwrap_or_else(|error| unreachable!("{error}"));
     for record in records {
         fresh
             .write(record)
@@ -266,7 +266,9 @@ pub(crate) fn records_for_tests(dir: &Path, records: &[Vec<u8>]) {
 /// A record that appends entries as they are given.
 #[cfg(test)]
 pub(crate) fn appended_for_tests(entries: &[(u64, Vec<u8>)]) -> Vec<u8> {
-    let entries = entries.iter().map(|(index, bytes)| (*index, Raw(bytes)));
+    let entries = entries
+        .iter()
+        .map(|(index, bytes)| (*index, RawBytes(bytes)));
     Change::Appended(entries.collect())
         .encode()
         .unwrap_or_default()

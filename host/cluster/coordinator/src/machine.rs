@@ -14,7 +14,7 @@ use tokio::sync::{Notify, broadcast};
 
 use crate::events::{Event, events_of};
 use crate::limits::{EVENTS_BEHIND_MAX, READERS_PATIENCE};
-use crate::raft::{Answers, Entry, LogId, SnapshotMeta, StorageError, StoredMembership, Types};
+use crate::raft::{Entry, LogId, Outcomes, SnapshotMeta, StorageError, StoredMembership, Types};
 use crate::runtime::{apart, behind};
 use crate::snapshot::{SnapshotError, SnapshotFile, SnapshotState, Stored};
 
@@ -60,7 +60,7 @@ impl Facts {
     }
 
     /// Applies entries, unless a reader keeps the state locked.
-    fn try_apply(&self, entries: Vec<Entry>) -> Result<(Vec<Answers>, Vec<Event>), Vec<Entry>> {
+    fn try_apply(&self, entries: Vec<Entry>) -> Result<(Vec<Outcomes>, Vec<Event>), Vec<Entry>> {
         for _ in 0..READERS_PATIENCE {
             match self.applied.try_write() {
                 Ok(mut applied) => return Ok(applied.apply_all(entries, &self.log)),
@@ -134,18 +134,18 @@ impl Machine {
 impl Applied {
     /// Each leaf is added before the new state becomes visible, because a snapshot of the state
     /// waits for its leaves.
-    fn apply_all(&mut self, entries: Vec<Entry>, log: &TileLog) -> (Vec<Answers>, Vec<Event>) {
+    fn apply_all(&mut self, entries: Vec<Entry>, log: &TileLog) -> (Vec<Outcomes>, Vec<Event>) {
         let mut events = Vec::new();
         let entries = entries.into_iter();
         let answers = entries.map(|entry| self.apply(entry, &mut events, log));
         (answers.collect(), events)
     }
 
-    fn apply(&mut self, entry: Entry, events: &mut Vec<Event>, log: &TileLog) -> Answers {
+    fn apply(&mut self, entry: Entry, events: &mut Vec<Event>, log: &TileLog) -> Outcomes {
         self.last = Some(entry.log_id);
         match entry.payload {
-            EntryPayload::Blank => Answers::default(),
-            EntryPayload::Normal(batch) => Answers(
+            EntryPayload::Blank => Outcomes::default(),
+            EntryPayload::Normal(batch) => Outcomes(
                 batch
                     .commands()
                     .iter()
@@ -154,7 +154,7 @@ impl Applied {
             ),
             EntryPayload::Membership(membership) => {
                 self.membership = StoredMembership::new(Some(entry.log_id), membership);
-                Answers::default()
+                Outcomes::default()
             }
         }
     }
@@ -234,7 +234,7 @@ impl RaftStateMachine<Types> for Machine {
         Ok((applied.last, applied.membership.clone()))
     }
 
-    async fn apply<I>(&mut self, entries: I) -> Result<Vec<Answers>, StorageError>
+    async fn apply<I>(&mut self, entries: I) -> Result<Vec<Outcomes>, StorageError>
     where
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,

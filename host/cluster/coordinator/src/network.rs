@@ -47,7 +47,7 @@ use crate::limits::{
     APPEND_BYTES_MAX, APPEND_BYTES_MIN, BACKOFF, HELLO_PATIENCE, LINK_SILENCE_MAX,
     MESSAGE_BYTES_MAX,
 };
-use crate::log::{Newest, WriteTime};
+use crate::log::{LogTail, WriteTime};
 use crate::raft::{LogId, Member, Types, Vote};
 use crate::snapshot::{SnapshotError, SnapshotFile};
 use crate::timeouts::Timeouts;
@@ -97,7 +97,7 @@ pub(crate) enum PeerError {
 pub(crate) struct Network {
     identity: Arc<Identity>,
     dial: Arc<dyn Dial>,
-    newest: Newest,
+    newest: LogTail,
     /// The snapshot for members that are far behind.
     snapshots: SnapshotFile,
     pub(crate) timeouts: Timeouts,
@@ -139,7 +139,7 @@ impl Network {
     pub(crate) fn new(
         identity: Arc<Identity>,
         dial: Arc<dyn Dial>,
-        newest: Newest,
+        newest: LogTail,
         snapshots: SnapshotFile,
         timeouts: Timeouts,
     ) -> Self {

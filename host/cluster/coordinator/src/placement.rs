@@ -19,10 +19,10 @@ use crate::limits::{
 
 /// The backends of plugins, and the state of a ceremony's parameters.
 #[derive(Debug, Default)]
-pub(crate) struct Placement(Mutex<Parts>);
+pub(crate) struct Placement(Mutex<PlacementState>);
 
 #[derive(Debug, Default)]
-struct Parts {
+struct PlacementState {
     backends: Arc<PluginBackends>,
     /// When a plugin's description could not be read.
     unreadable: BTreeMap<Digest, Millis>,
@@ -42,7 +42,7 @@ struct Description {
 
 impl Placement {
     // Nothing in here panics while it holds the lock.
-    fn lock(&self) -> MutexGuard<'_, Parts> {
+    fn lock(&self) -> MutexGuard<'_, PlacementState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

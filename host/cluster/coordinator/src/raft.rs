@@ -6,12 +6,12 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use crate::batch::Batch;
 
-use crate::chance::Tokio;
+use crate::rng::Tokio;
 use crate::snapshot::SnapshotState;
 
 /// One outcome for each command, in the same order.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Answers(pub(crate) Vec<Outcome>);
+pub(crate) struct Outcomes(pub(crate) Vec<Outcome>);
 
 /// A member's address and incarnation, as stored in the log's membership entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,7 +27,7 @@ openraft::declare_raft_types!(
     /// The types of this group.
     pub(crate) Types:
         D = Batch,
-        R = Answers,
+        R = Outcomes,
         NodeId = u64,
         Node = Member,
         Entry = openraft::Entry<Types>,

@@ -15,7 +15,7 @@ mod restore;
 mod service;
 mod signer;
 
-pub use keeper::{LogKeeper, LogKeeperConfig};
+pub use keeper::{LogMaintainer, LogMaintainerConfig};
 pub use restore::CopyCheck;
 pub use service::LogService;
 pub use signer::{CheckpointSigner, SignerError};

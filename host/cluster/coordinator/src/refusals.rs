@@ -20,7 +20,7 @@ use tempfile::TempDir;
 use tonic::Code;
 
 use crate::config::{Config, SystemClock};
-use crate::dial::DialNothing;
+use crate::dial::NoDialer;
 use crate::limits::{MEMBERS_MAX, SNAPSHOT_BYTES_MAX};
 use crate::log::{encode_for_tests, newer_for_tests};
 use crate::members::MemberError;
@@ -32,14 +32,14 @@ use crate::start::{Started, member};
 type Client = RaftClient<RaftServer<RaftService>>;
 
 /// A member on its own, and a client that sends it messages.
-struct Alone {
+struct SingleMember {
     started: Started,
     client: Client,
     service: RaftService,
     dir: TempDir,
 }
 
-impl Alone {
+impl SingleMember {
     async fn at(address: &str) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let mut config = Config::new(1, dir.path().join("raft"));
@@ -48,7 +48,7 @@ impl Alone {
         let started = member(
             &config,
             Arc::new(SystemClock::default()),
-            Arc::new(DialNothing),
+            Arc::new(NoDialer),
         )
         .await
         .unwrap();
@@ -108,7 +108,7 @@ fn entry(index: u64) -> Entry {
 
 #[tokio::test]
 async fn what_is_meant_for_another_member_is_refused() {
-    let alone = Alone::at("").await;
+    let alone = SingleMember::at("").await;
     let (code, message) = alone.send(None, Vec::new()).await;
     assert_eq!(code, Code::InvalidArgument, "{message}");
     let mut envelope = alone.envelope();
@@ -138,7 +138,7 @@ async fn what_is_meant_for_another_member_is_refused() {
 
 #[tokio::test]
 async fn a_message_of_another_version_or_with_damage_changes_nothing() {
-    let alone = Alone::at("").await;
+    let alone = SingleMember::at("").await;
     let vote = Vote::new_committed(90, 9);
     let good = append_for_tests(vote, &[encode_for_tests(&entry(1))]);
     let mut newer = good.clone();
@@ -167,7 +167,7 @@ async fn a_message_of_another_version_or_with_damage_changes_nothing() {
 
 #[tokio::test]
 async fn an_append_behind_many_that_wait_for_the_disk_is_put_off() {
-    let alone = Alone::at("").await;
+    let alone = SingleMember::at("").await;
     let payload = append_for_tests(Vote::new_committed(0, 9), &[]);
     let standing = alone.service.stand_still();
     let (code, message) = alone.append(payload.clone()).await;
@@ -183,7 +183,7 @@ async fn an_append_behind_many_that_wait_for_the_disk_is_put_off() {
 
 #[tokio::test]
 async fn a_leader_of_release_646502ce_is_told_to_send_single_appends() {
-    let mut client = Alone::at("").await.client;
+    let mut client = SingleMember::at("").await.client;
     let appends = futures::stream::empty::<v1::RaftRequest>();
     let refused = client.appends(appends).await.unwrap_err();
     assert_eq!(refused.code(), Code::Unimplemented);
@@ -191,7 +191,7 @@ async fn a_leader_of_release_646502ce_is_told_to_send_single_appends() {
 
 #[tokio::test]
 async fn a_command_of_a_newer_build_stops_the_member_with_the_reason() {
-    let alone = Alone::at("").await;
+    let alone = SingleMember::at("").await;
     let newer = newer_for_tests(openraft::testing::log_id(90, 9, 1));
     let payload = append_for_tests(Vote::new_committed(90, 9), &[newer]);
     let (code, message) = alone.append(payload).await;
@@ -209,7 +209,7 @@ async fn a_command_of_a_newer_build_stops_the_member_with_the_reason() {
 
 #[tokio::test]
 async fn a_snapshot_of_a_newer_build_stops_the_member_with_the_reason() {
-    let alone = Alone::at("").await;
+    let alone = SingleMember::at("").await;
     let mut newer = State::default().encode().unwrap();
     // The version follows the eight magic bytes.
     newer[8] = u8::MAX;
@@ -227,7 +227,7 @@ async fn a_snapshot_of_a_newer_build_stops_the_member_with_the_reason() {
 
 #[tokio::test]
 async fn a_snapshot_that_is_not_whole_changes_nothing() {
-    let alone = Alone::at("").await;
+    let alone = SingleMember::at("").await;
     let refused = [
         (Vec::new(), Code::InvalidArgument, "without a header"),
         (
@@ -267,7 +267,7 @@ async fn a_snapshot_that_is_not_whole_changes_nothing() {
 
 #[tokio::test]
 async fn a_snapshot_is_on_disk_before_raft_decides_about_it_and_gone_if_it_is_not_taken() {
-    let alone = Alone::at("").await;
+    let alone = SingleMember::at("").await;
     let state = State::default().encode().unwrap();
     let bytes = u64::try_from(state.len()).unwrap();
     let mut part = alone.part(bytes, b"");
@@ -306,14 +306,14 @@ fn part_of(data: &[u8]) -> v1::SnapshotPart {
 
 #[tokio::test]
 async fn a_member_without_an_address_adds_nobody() {
-    let alone = Alone::at("").await;
+    let alone = SingleMember::at("").await;
     let error = alone.started.group.add(2, "127.0.0.1:1").await.unwrap_err();
     assert!(matches!(error, MemberError::NoAddress), "{error}");
 }
 
 #[tokio::test]
 async fn a_group_has_a_largest_size_and_learners_do_not_lead() {
-    let alone = Alone::at("127.0.0.1:1").await;
+    let alone = SingleMember::at("127.0.0.1:1").await;
     let group = &alone.started.group;
     let learners = 2..=u64::try_from(MEMBERS_MAX).unwrap();
     let nodes: BTreeMap<u64, Member> = learners

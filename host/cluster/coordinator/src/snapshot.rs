@@ -105,12 +105,12 @@ pub(crate) struct Stored {
 pub(crate) struct SnapshotFile {
     dir: PathBuf,
     /// Locked while a file is replaced.
-    written: Arc<Mutex<Written>>,
+    written: Arc<Mutex<SnapshotPositions>>,
 }
 
 /// The last entry in each file, as this process wrote it.
 #[derive(Debug, Default)]
-struct Written {
+struct SnapshotPositions {
     snapshot: Option<LogId>,
     received: Option<LogId>,
     /// Whether the snapshot's state was found damaged.
@@ -150,7 +150,7 @@ impl SnapshotFile {
 
     /// Waits until no other thread replaces the snapshot. A panic leaves only a temporary file,
     /// which the next write replaces.
-    fn lock(&self) -> MutexGuard<'_, Written> {
+    fn lock(&self) -> MutexGuard<'_, SnapshotPositions> {
         self.written.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

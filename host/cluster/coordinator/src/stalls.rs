@@ -28,10 +28,10 @@ use crate::limits::{STALL_HANGS, STALL_HANGS_WITHOUT_SECOND, STALL_SCAN_EVERY};
 
 /// The progress of the running attempts.
 #[derive(Debug, Default)]
-pub(crate) struct Stalls(Mutex<Parts>);
+pub(crate) struct StallDetector(Mutex<StallState>);
 
 #[derive(Debug, Default)]
-struct Parts {
+struct StallState {
     attempts: BTreeMap<AttemptRef, Progress>,
     scanned_at: Option<Instant>,
     /// The attempts that stalled at the last scan, and have not been dealt with since.
@@ -57,17 +57,17 @@ pub(crate) struct Round<'a> {
     pub(crate) parked: &'a BTreeSet<AttemptRef>,
 }
 
-// === impl Stalls ===
+// === impl StallDetector ===
 
-impl Stalls {
+impl StallDetector {
     // Nothing in here panics while it holds the lock.
-    fn lock(&self) -> MutexGuard<'_, Parts> {
+    fn lock(&self) -> MutexGuard<'_, StallState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Forgets everything, because the reports went to another leader meanwhile.
     pub(crate) fn clear(&self) {
-        *self.lock() = Parts::default();
+        *self.lock() = StallState::default();
     }
 
     /// Notes a report of progress.
@@ -131,9 +131,9 @@ impl Progress {
     }
 }
 
-// === impl Parts ===
+// === impl StallState ===
 
-impl Parts {
+impl StallState {
     /// Follows the ledger's leases, and lists those that stall.
     fn scan(&mut self, round: &Round<'_>) {
         self.scanned_at = Some(Instant::now());

@@ -10,11 +10,10 @@ use openraft::SnapshotPolicy;
 use thiserror::Error;
 use tokio::sync::{Mutex, RwLock, watch};
 
-use crate::chance::seeded;
 use crate::clock::LedgerClock;
 use crate::config::{Clock, Config, Founding, Simulation};
 use crate::dial::Dial;
-use crate::fitness::Fitness;
+use crate::fitness::MemberHealth;
 use crate::group::{
     Group, Halt, LeaderWatch, Reads, alone, found, send_heartbeats_during_writes,
     stand_when_leaderless, watch_leader,
@@ -27,6 +26,7 @@ use crate::members::keep_level;
 use crate::network::Network;
 use crate::proposer::{ProposeError, Proposer, write_nothing};
 use crate::raft::{Member, Raft};
+use crate::rng::seeded;
 use crate::runtime::{RaftRuntime, apart};
 use crate::snapshot::{SnapshotError, SnapshotFile};
 
@@ -151,7 +151,7 @@ fn joined(
             heard: watch::Sender::new(None),
             misses_leader,
             is_stalled,
-            fitness: Arc::new(Fitness::new(Arc::clone(&config.disk_hangs))),
+            fitness: Arc::new(MemberHealth::new(Arc::clone(&config.disk_hangs))),
             halt: Halt::new(),
             changing: Mutex::new(()),
             writing: Arc::new(RwLock::new(())),

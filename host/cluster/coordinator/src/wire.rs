@@ -12,7 +12,7 @@ use thiserror::Error;
 use tonic::Status;
 
 use crate::failures::Failures;
-use crate::hub::Joining;
+use crate::hub::JoiningWorker;
 use crate::limits::{
     ATTEMPTS_NAMED_MAX, BACKEND_BYTES_MAX, BACKENDS_MAX, SLOTS_MAX, WARM_CIRCUITS_MAX,
     WORKER_VERSION_BYTES_MAX,
@@ -90,7 +90,7 @@ pub(crate) fn warm(warm: &v1::WarmCircuits) -> Result<BTreeSet<Digest>, WireErro
 }
 
 /// Validates a worker's request to join.
-pub(crate) fn joining(request: v1::JoinRequest) -> Result<Joining, WireError> {
+pub(crate) fn joining(request: v1::JoinRequest) -> Result<JoiningWorker, WireError> {
     let v1::JoinRequest {
         cores,
         memory_bytes,
@@ -119,7 +119,7 @@ pub(crate) fn joining(request: v1::JoinRequest) -> Result<Joining, WireError> {
         );
         return Err(wrong("backends", reason));
     }
-    Ok(Joining {
+    Ok(JoiningWorker {
         id: worker_id(&request.worker_id)?,
         instance: self::instance(instance)?,
         cores,

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use aureole_coordinator::blobs::{KeyRing, Links};
-use aureole_coordinator::{Coordinator, DialNothing, SystemClock};
+use aureole_coordinator::{Coordinator, NoDialer, SystemClock};
 use aureole_store::{Depot, InputVault, SharedBlobs};
 use aureole_worker_engine::{ChildCommand, Provers, ProversConfig};
 use tempfile::TempDir;
@@ -23,7 +23,7 @@ impl SingleCoordinator {
         let place = |name: &str| folder.path().join(name);
         let depot: SharedBlobs = Depot::open(&place("depot")).unwrap().into();
         let vault = InputVault::open(&place("vault")).unwrap();
-        let links = Arc::new(Links::new(Arc::new(DialNothing)));
+        let links = Arc::new(Links::new(Arc::new(NoDialer)));
         // No child is started before there is a proof to verify.
         let children = ProversConfig::new(ChildCommand::current().unwrap(), place("params"), 1);
         let coordinator = Coordinator::start(
@@ -32,7 +32,7 @@ impl SingleCoordinator {
             Arc::new(ChildVerifier::new(Provers::new(children, depot))),
             Arc::new(KeyRing::new(vault, links)),
             Arc::new(SystemClock::default()),
-            Arc::new(DialNothing),
+            Arc::new(NoDialer),
         );
         Self {
             coordinator: coordinator.await.unwrap(),

@@ -270,7 +270,7 @@ mod tests {
     //! Collection reports and failures, and which members may judge an archive.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-    use aureole_coordinator::DialNothing;
+    use aureole_coordinator::NoDialer;
     use aureole_coordinator::blobs::{CollectError, Links};
     use aureole_ledger::Digest;
     use aureole_store::Depot;
@@ -283,7 +283,7 @@ mod tests {
     #[tokio::test]
     async fn a_member_that_may_be_behind_judges_no_archive() {
         let (alone, folder) = (SingleCoordinator::new().await, tempfile::tempdir().unwrap());
-        let links = Arc::new(Links::new(Arc::new(DialNothing)));
+        let links = Arc::new(Links::new(Arc::new(NoDialer)));
         let replicated = Replicated::new(Depot::open(folder.path()).unwrap(), links);
         let service = UpkeepService {
             collector: Collector::new(replicated.local().clone(), Vec::new()),

@@ -48,7 +48,7 @@ use crate::events::Event;
 
 /// Settings for the maintenance of a member's disk.
 #[derive(Clone, Debug)]
-pub struct KeeperConfig {
+pub struct BlobMaintainerConfig {
     /// How often the disk is checked for all blobs that the ledger refers to. Default 10 s.
     pub repair_every: Duration,
     /// How often the disk is checked for the blobs of all archived tasks. Default 1 h.
@@ -89,11 +89,11 @@ pub struct Upkeep {
 }
 
 /// The upkeep's counters, for other parts of the process. Set when the upkeep starts.
-pub(crate) type UpkeepSeen = Arc<OnceLock<watch::Receiver<Upkeep>>>;
+pub(crate) type UpkeepWatch = Arc<OnceLock<watch::Receiver<Upkeep>>>;
 
-/// The upkeep of one member. Dropping it without [`Keeper::stop`] ends it at once.
+/// The upkeep of one member. Dropping it without [`BlobMaintainer::stop`] ends it at once.
 #[derive(Debug)]
-pub struct Keeper {
+pub struct BlobMaintainer {
     stop: CancellationToken,
     tasks: Vec<JoinHandle<()>>,
     upkeep: watch::Receiver<Upkeep>,
@@ -101,7 +101,7 @@ pub struct Keeper {
 
 /// What the parts of the upkeep share.
 struct Shared {
-    config: KeeperConfig,
+    config: BlobMaintainerConfig,
     coordinator: Coordinator,
     replicated: Replicated,
     keys: KeyRing,
@@ -120,7 +120,7 @@ struct Shared {
     stop: CancellationToken,
 }
 
-impl Default for KeeperConfig {
+impl Default for BlobMaintainerConfig {
     fn default() -> Self {
         Self {
             repair_every: REPAIR_EVERY,
@@ -153,12 +153,12 @@ impl Upkeep {
     }
 }
 
-// === impl Keeper ===
+// === impl BlobMaintainer ===
 
-impl Keeper {
+impl BlobMaintainer {
     /// Starts the upkeep. It first handles the changes that this member missed while it was down.
     pub fn start(
-        config: KeeperConfig,
+        config: BlobMaintainerConfig,
         coordinator: Coordinator,
         replicated: Replicated,
         keys: KeyRing,
@@ -225,7 +225,7 @@ impl Keeper {
     }
 }
 
-impl Drop for Keeper {
+impl Drop for BlobMaintainer {
     fn drop(&mut self) {
         self.stop.cancel();
         self.tasks.iter().for_each(JoinHandle::abort);

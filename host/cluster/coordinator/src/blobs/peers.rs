@@ -32,13 +32,13 @@ pub trait Peers: Send + Sync + fmt::Debug + 'static {
 }
 
 /// Returns the current members.
-type Ask = Box<dyn Fn() -> Membership + Send + Sync>;
+type MembershipSource = Box<dyn Fn() -> Membership + Send + Sync>;
 
 /// The members of a coordinator that starts later than its users. Until it is attached the list is
 /// empty, and everything that needs a majority is refused.
 pub struct Links {
     dial: Arc<dyn Dial>,
-    ask: OnceLock<Ask>,
+    ask: OnceLock<MembershipSource>,
     channels: Mutex<BTreeMap<String, Channel>>,
 }
 

@@ -179,7 +179,7 @@ impl Replicated {
     }
 
     /// Counts a local read that found damage. The reader replaces the blob, so the scrub never sees it.
-    pub(super) fn note_rot(&self, seen: &DepotError) {
+    pub(super) fn note_corruption(&self, seen: &DepotError) {
         if matches!(
             seen,
             DepotError::Corrupt { .. } | DepotError::Unreadable { .. }
@@ -188,8 +188,8 @@ impl Replicated {
         }
     }
 
-    /// Returns the count of [`Self::note_rot`] since the last call.
-    pub(super) fn take_rot(&self) -> u64 {
+    /// Returns the count of [`Self::note_corruption`] since the last call.
+    pub(super) fn take_corruptions(&self) -> u64 {
         self.inner.rotten.swap(0, Ordering::Relaxed)
     }
 
@@ -296,7 +296,7 @@ impl Blobs for Replicated {
             Err(seen) if seen.is_lost() => seen,
             answer => return answer,
         };
-        self.note_rot(&seen);
+        self.note_corruption(&seen);
         if let Some(bucket) = self.bucket() {
             // Not cached: a client that downloads all of history would fill the disk.
             seen = match bucket.get(digest, max).await {

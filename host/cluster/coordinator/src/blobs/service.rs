@@ -31,7 +31,7 @@ use super::limits::{
 use super::replicated::Replicated;
 
 /// The outgoing chunks of a blob. The stream holds a permit that limits concurrent sends.
-type Parts = Pin<Box<dyn Stream<Item = Result<v1::BlobChunk, Status>> + Send>>;
+type ChunkStream = Pin<Box<dyn Stream<Item = Result<v1::BlobChunk, Status>> + Send>>;
 
 /// Limits the memory of a service; further callers wait.
 #[derive(Clone, Debug)]
@@ -41,7 +41,7 @@ struct TransferLimits {
 }
 
 /// A blob that has arrived and has its digest.
-enum Received {
+enum ReceivedBlob {
     Small(bytes::Bytes),
     Large(Incoming),
 }
@@ -77,7 +77,7 @@ impl TransferLimits {
         &self,
         request: Request<Streaming<v1::PutBlobRequest>>,
         depot: &Depot,
-        store: impl AsyncFnOnce(Received) -> Result<(), DepotError>,
+        store: impl AsyncFnOnce(ReceivedBlob) -> Result<(), DepotError>,
     ) -> Result<Response<v1::PutBlobReply>, Status> {
         let mut stream = request.into_inner();
         let head = transfer::read_head(&mut stream, BLOB_BYTES_MAX).await?;
@@ -102,7 +102,7 @@ impl TransferLimits {
         &self,
         replicated: &Replicated,
         request: &v1::GetBlobRequest,
-    ) -> Result<Parts, DepotErrorOrStatus> {
+    ) -> Result<ChunkStream, DepotErrorOrStatus> {
         let digest = digest(&request.digest)?;
         let place = permit(Arc::clone(&self.sent).acquire_owned().await)?;
         let length = request.length.min(PART_BYTES_MAX);
@@ -118,7 +118,7 @@ impl TransferLimits {
         &self,
         replicated: &Replicated,
         request: &v1::GetBlobRequest,
-    ) -> Result<Parts, Status> {
+    ) -> Result<ChunkStream, Status> {
         // The upkeep fetches it, and the worker asks again.
         let not_yet = || Status::unavailable("this coordinator has not received the blob yet");
         let bucket = replicated.bucket().ok_or_else(not_yet)?;
@@ -133,7 +133,7 @@ impl TransferLimits {
     }
 }
 
-fn parts(total: u64, bytes: &bytes::Bytes, place: OwnedSemaphorePermit) -> Parts {
+fn parts(total: u64, bytes: &bytes::Bytes, place: OwnedSemaphorePermit) -> ChunkStream {
     let chunks = transfer::chunks(total, bytes);
     Box::pin(futures::StreamExt::map(chunks, move |chunk| {
         // Hold the permit until the last chunk is taken or the client disconnects.
@@ -147,10 +147,10 @@ async fn read_body(
     mut stream: Streaming<v1::PutBlobRequest>,
     head: v1::BlobHead,
     depot: &Depot,
-) -> Result<(Digest, Received), Status> {
+) -> Result<(Digest, ReceivedBlob), Status> {
     if head.total <= SMALL_BLOB_BYTES_MAX {
         let bytes = transfer::read_body(&mut stream, head).await?.bytes;
-        return Ok((Digest::of(&bytes), Received::Small(bytes)));
+        return Ok((Digest::of(&bytes), ReceivedBlob::Small(bytes)));
     }
     let parts = stream
         .map_ok(|message| message.bytes)
@@ -164,7 +164,7 @@ async fn read_body(
             "the blob is shorter than announced",
         ));
     }
-    Ok((incoming.digest(), Received::Large(incoming)))
+    Ok((incoming.digest(), ReceivedBlob::Large(incoming)))
 }
 
 /// Why a part cannot be sent. A peer's copy may fix a depot error.
@@ -209,14 +209,17 @@ impl BlobsService {
 
 #[tonic::async_trait]
 impl blobs_server::Blobs for BlobsService {
-    type GetStream = Parts;
+    type GetStream = ChunkStream;
 
-    async fn get(&self, request: Request<v1::GetBlobRequest>) -> Result<Response<Parts>, Status> {
+    async fn get(
+        &self,
+        request: Request<v1::GetBlobRequest>,
+    ) -> Result<Response<ChunkStream>, Status> {
         let request = request.into_inner();
         let (gates, replicated) = (&self.gates, &self.replicated);
         match gates.send(replicated, &request).await {
             Err(DepotErrorOrStatus::Depot(seen)) if seen.is_lost() => {
-                replicated.note_rot(&seen);
+                replicated.note_corruption(&seen);
                 let digest = digest(&request.digest)?;
                 // Fetching a large blob would outlast the call.
                 let parts = match replicated.fetch_up_to(&digest, SMALL_BLOB_BYTES_MAX).await {
@@ -234,9 +237,9 @@ impl blobs_server::Blobs for BlobsService {
         &self,
         request: Request<Streaming<v1::PutBlobRequest>>,
     ) -> Result<Response<v1::PutBlobReply>, Status> {
-        let store = async |blob: Received| match blob {
-            Received::Small(bytes) => self.replicated.put(bytes).await.map(drop),
-            Received::Large(incoming) => self.replicated.keep(incoming).await,
+        let store = async |blob: ReceivedBlob| match blob {
+            ReceivedBlob::Small(bytes) => self.replicated.put(bytes).await.map(drop),
+            ReceivedBlob::Large(incoming) => self.replicated.keep(incoming).await,
         };
         self.gates
             .receive(request, self.replicated.local(), store)
@@ -278,9 +281,12 @@ impl fmt::Debug for ReplicasService {
 
 #[tonic::async_trait]
 impl replicas_server::Replicas for ReplicasService {
-    type GetStream = Parts;
+    type GetStream = ChunkStream;
 
-    async fn get(&self, request: Request<v1::GetBlobRequest>) -> Result<Response<Parts>, Status> {
+    async fn get(
+        &self,
+        request: Request<v1::GetBlobRequest>,
+    ) -> Result<Response<ChunkStream>, Status> {
         let request = request.into_inner();
         Ok(Response::new(
             self.gates.send(&self.replicated, &request).await?,
@@ -292,9 +298,9 @@ impl replicas_server::Replicas for ReplicasService {
         request: Request<Streaming<v1::PutBlobRequest>>,
     ) -> Result<Response<v1::PutBlobReply>, Status> {
         let depot = self.replicated.local();
-        let store = async |blob: Received| match blob {
-            Received::Small(bytes) => depot.put(bytes).await.map(drop),
-            Received::Large(incoming) => depot.keep(incoming).await.map(drop),
+        let store = async |blob: ReceivedBlob| match blob {
+            ReceivedBlob::Small(bytes) => depot.put(bytes).await.map(drop),
+            ReceivedBlob::Large(incoming) => depot.keep(incoming).await.map(drop),
         };
         self.gates.receive(request, depot, store).await
     }

@@ -19,7 +19,7 @@ pub(super) struct PeerLimits(Mutex<BTreeMap<u64, Arc<Semaphore>>>);
 
 /// No majority stored the data. Counts the voters that did, that must, and that exist.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct TooFew {
+pub(super) struct NoQuorum {
     pub(super) stored: u32,
     pub(super) needed: u32,
     pub(super) members: u32,
@@ -46,7 +46,7 @@ pub(super) async fn spread<W>(
     lanes: &PeerLimits,
     patience: Duration,
     work: impl Fn(Peer) -> W + Clone + Send + Sync + 'static,
-) -> Result<(), TooFew>
+) -> Result<(), NoQuorum>
 where
     W: Future<Output = Result<(), PeerError>> + Send,
 {
@@ -104,7 +104,7 @@ where
         }
     }
     let (stored, needed, members) = group.tally(&stored);
-    Err(TooFew {
+    Err(NoQuorum {
         stored,
         needed,
         members,

@@ -7,7 +7,7 @@ use thiserror::Error;
 
 use super::Coordinator;
 use crate::receipts::CopyCheck;
-use crate::{Behind, ProposeError};
+use crate::{MayBeStale, ProposeError};
 
 /// Why a member can neither make nor judge a claim now.
 #[derive(Debug, Error)]
@@ -20,7 +20,7 @@ pub enum ClaimError {
     Restored,
     /// The ledger may lack the newest claim.
     #[error(transparent)]
-    Behind(#[from] Behind),
+    Behind(#[from] MayBeStale),
     /// The claim was not committed.
     #[error(transparent)]
     Propose(#[from] ProposeError),

@@ -94,7 +94,7 @@ mod tests {
     use tracing::{Event, Metadata, Subscriber};
 
     use crate::config::{Config, SystemClock};
-    use crate::dial::DialNothing;
+    use crate::dial::NoDialer;
     use crate::start::member;
 
     /// Counts the log lines in which openraft warns of a second shutdown.
@@ -139,7 +139,7 @@ mod tests {
         let mut config = Config::new(1, dir.path().join("raft"));
         config.cluster = "tests".to_owned();
         let clock = Arc::new(SystemClock::default());
-        let started = member(&config, clock, Arc::new(DialNothing));
+        let started = member(&config, clock, Arc::new(NoDialer));
         let started = started.await.unwrap();
         let group = &started.group;
         group.halt.stop(&group.raft, "it had to".to_owned());

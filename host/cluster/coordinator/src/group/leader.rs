@@ -40,9 +40,9 @@ impl LeaderWatch {
     /// Dropping the future loses no change.
     ///
     /// # Errors
-    /// [`Ended`] when the member has stopped.
-    pub async fn next(&mut self) -> Result<Option<Leader>, Ended> {
-        self.0.changed().await.map_err(|_| Ended)?;
+    /// [`CoordinatorStopped`] when the member has stopped.
+    pub async fn next(&mut self) -> Result<Option<Leader>, CoordinatorStopped> {
+        self.0.changed().await.map_err(|_| CoordinatorStopped)?;
         Ok(self.0.borrow_and_update().clone())
     }
 
@@ -52,12 +52,16 @@ impl LeaderWatch {
     /// Dropping the future loses no change.
     ///
     /// # Errors
-    /// [`Ended`] when the member stopped before.
+    /// [`CoordinatorStopped`] when the member stopped before.
     pub async fn until(
         &mut self,
         is_it: impl FnMut(&Option<Leader>) -> bool,
-    ) -> Result<Option<Leader>, Ended> {
-        let seen = self.0.wait_for(is_it).await.map_err(|_| Ended)?;
+    ) -> Result<Option<Leader>, CoordinatorStopped> {
+        let seen = self
+            .0
+            .wait_for(is_it)
+            .await
+            .map_err(|_| CoordinatorStopped)?;
         Ok(seen.clone())
     }
 }
@@ -65,7 +69,7 @@ impl LeaderWatch {
 /// The member has stopped, so it no longer knows the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the coordinator has stopped")]
-pub struct Ended;
+pub struct CoordinatorStopped;
 
 /// Starts a watch on the leader. It runs on the current runtime until Raft ends.
 ///

@@ -23,7 +23,7 @@ type Answer = Result<(), ProposeError>;
 /// exist.
 #[derive(Debug, Error)]
 #[error("this member may be behind the leader: {why}")]
-pub struct Behind {
+pub struct MayBeStale {
     why: String,
 }
 
@@ -124,8 +124,8 @@ impl Group {
 
     /// Waits until everything that was committed before this call is applied here, on any member.
     /// Afterwards this member's clock follows the leader's.
-    pub(crate) async fn caught_up(&self) -> Result<(), Behind> {
-        let behind = |why: String| Behind { why };
+    pub(crate) async fn caught_up(&self) -> Result<(), MayBeStale> {
+        let behind = |why: String| MayBeStale { why };
         let leader = self.leader.now();
         let leader =
             leader.ok_or_else(|| behind("the cluster has no leader at the moment".to_owned()))?;
@@ -165,7 +165,7 @@ mod tests {
 
     use super::*;
     use crate::config::{Clock, Config, SystemClock};
-    use crate::dial::DialNothing;
+    use crate::dial::NoDialer;
     use crate::start::member;
 
     const PATIENCE: Duration = Duration::from_secs(10);
@@ -200,7 +200,7 @@ mod tests {
         });
         // The start reads the clock once.
         show.send(()).unwrap();
-        let started = member(&config, clock, Arc::new(DialNothing));
+        let started = member(&config, clock, Arc::new(NoDialer));
         let started = started.await.unwrap();
         looks.recv_timeout(PATIENCE).unwrap();
         let (raft, group) = (started.runtime.handle(), Arc::clone(&started.group));

@@ -11,7 +11,7 @@ use crate::raft::{LogId, Vote};
 pub(super) enum Change<'a> {
     /// Entries, each with its index and as `encode_entry` writes it.
     #[serde(borrow)]
-    Appended(Vec<(u64, Raw<'a>)>),
+    Appended(Vec<(u64, RawBytes<'a>)>),
     /// The entries from an index on were cut off.
     Truncated(u64),
     /// The entries up to a position were dropped: the snapshot has them.
@@ -24,9 +24,9 @@ pub(super) enum Change<'a> {
 
 /// Bytes that are serialized as one slice, not element by element.
 #[derive(Debug, Deserialize)]
-pub(crate) struct Raw<'a>(#[serde(borrow)] pub(crate) &'a [u8]);
+pub(crate) struct RawBytes<'a>(#[serde(borrow)] pub(crate) &'a [u8]);
 
-impl Serialize for Raw<'_> {
+impl Serialize for RawBytes<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_bytes(self.0)
     }

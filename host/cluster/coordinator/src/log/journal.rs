@@ -42,7 +42,7 @@ pub(super) struct Journal {
 
 /// A new journal that will replace the current one.
 #[derive(Debug)]
-pub(super) struct Fresh {
+pub(super) struct NewJournal {
     dir: PathBuf,
     output: BufWriter<File>,
     end: u64,
@@ -64,9 +64,9 @@ fn framed(record: u64, content: &[u8], out: &mut Vec<u8>) -> Result<RecordPositi
     })
 }
 
-// === impl Fresh ===
+// === impl NewJournal ===
 
-impl Fresh {
+impl NewJournal {
     /// Begins a journal under its temporary name.
     pub(super) fn begin(dir: &Path) -> Result<Self, LogError> {
         let path = dir.join(TEMPORARY);

@@ -17,7 +17,7 @@ use openraft::{EntryPayload, RaftLogReader as _};
 use aureole_ledger::commands::ForgetTasks;
 use aureole_ledger::{Command, TaskId};
 
-use super::journal::Fresh;
+use super::journal::NewJournal;
 use super::reader::Reader;
 use super::sectors::{SECTOR_BYTES, Sector, cut, sectors_for};
 use super::{LogError, LogStore};
@@ -164,7 +164,7 @@ async fn who_led_when_its_process_ended_has_to_be_elected_anew() {
 #[test]
 fn after_a_write_that_failed_a_journal_takes_nothing_more() {
     let dir = tempfile::tempdir().unwrap();
-    let mut journal = Fresh::begin(dir.path()).unwrap().finish().unwrap();
+    let mut journal = NewJournal::begin(dir.path()).unwrap().finish().unwrap();
     journal.append(b"one").unwrap();
     let path = dir.path().join("log");
     let good = std::mem::replace(&mut journal.file, Arc::new(File::open(&path).unwrap()));

@@ -4,9 +4,9 @@ use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 
-use super::change::{Change, Raw};
+use super::change::{Change, RawBytes};
 use super::entry::encode_entry;
-use super::journal::{FILE, Fresh, Journal};
+use super::journal::{FILE, Journal, NewJournal};
 use super::memory::{EntrySource, FileReader, Memory};
 use super::reader::RecordPosition;
 use super::{LogError, WriteTime};
@@ -144,7 +144,9 @@ impl Writer {
 const ALL: (Bound<u64>, Bound<u64>) = (Bound::Unbounded, Bound::Unbounded);
 
 fn appended(encoded: &[(u64, Vec<u8>)]) -> Result<Vec<u8>, LogError> {
-    let entries = encoded.iter().map(|(index, bytes)| (*index, Raw(bytes)));
+    let entries = encoded
+        .iter()
+        .map(|(index, bytes)| (*index, RawBytes(bytes)));
     Change::Appended(entries.collect()).encode()
 }
 
@@ -164,7 +166,7 @@ fn rewritten(
     found: Vec<EntrySource>,
     mut cold: FileReader,
 ) -> Result<(Journal, Vec<(u64, RecordPosition)>), LogError> {
-    let mut fresh = Fresh::begin(dir)?;
+    let mut fresh = NewJournal::begin(dir)?;
     for mark in marks {
         fresh.write(&mark.encode()?)?;
     }

@@ -11,7 +11,7 @@ use aureole_ledger::{LEVEL, State};
 use futures::future::join_all;
 use tokio::time::timeout;
 
-use crate::group::{Ended, Group};
+use crate::group::{CoordinatorStopped, Group};
 use crate::limits::LEVEL_PAUSE;
 use crate::proposer::{ProposeError, Proposer};
 use crate::raft::Member;
@@ -23,7 +23,7 @@ pub(crate) async fn keep_level(group: Arc<Group>, proposer: Proposer) {
         if group.leads() {
             group.raise_level(&proposer).await;
         }
-        if let Ok(Err(Ended)) = timeout(LEVEL_PAUSE, leader.next()).await {
+        if let Ok(Err(CoordinatorStopped)) = timeout(LEVEL_PAUSE, leader.next()).await {
             return;
         }
     }

@@ -8,9 +8,9 @@ use aureole_ledger::{Command, LEVEL};
 use tonic::{Request, Response, Status};
 
 use super::forward::{Origin, SelfReport, Verb};
-use super::trail::{AuditRecorder, Unrecorded};
+use super::trail::{AuditFailure, AuditRecorder};
 use super::{ClusterStatus, MemberError, MemberStatus, Requester};
-use crate::blobs::UpkeepSeen;
+use crate::blobs::UpkeepWatch;
 use crate::group::Group;
 use crate::machine::Facts;
 use crate::runtime::apart;
@@ -21,7 +21,7 @@ pub struct MembersService {
     group: Arc<Group>,
     facts: Arc<Facts>,
     audit: AuditRecorder,
-    upkeep: UpkeepSeen,
+    upkeep: UpkeepWatch,
 }
 
 type Reply = Result<Response<v1::ClusterStatus>, Status>;
@@ -33,7 +33,7 @@ impl MembersService {
         group: Arc<Group>,
         facts: Arc<Facts>,
         audit: AuditRecorder,
-        upkeep: UpkeepSeen,
+        upkeep: UpkeepWatch,
     ) -> Self {
         Self {
             group,
@@ -167,8 +167,8 @@ impl MembersRpc for MembersService {
         }
         match self.audit.put(command).await {
             Ok(()) => Ok(Response::new(v1::RecordActReply {})),
-            Err(Unrecorded::Missed(why)) => Err(Status::unavailable(why)),
-            Err(Unrecorded::Refused(why)) => Err(Status::invalid_argument(why)),
+            Err(AuditFailure::Missed(why)) => Err(Status::unavailable(why)),
+            Err(AuditFailure::Refused(why)) => Err(Status::invalid_argument(why)),
         }
     }
 }

@@ -34,7 +34,7 @@ pub(crate) struct AuditRecorder {
 
 /// Why an act is not on the trail.
 #[derive(Debug)]
-pub(super) enum Unrecorded {
+pub(super) enum AuditFailure {
     /// The other member is not the leader, or did not answer. Another try may succeed.
     Missed(String),
     /// The act was refused. A retry cannot succeed.
@@ -66,8 +66,8 @@ impl AuditRecorder {
             loop {
                 match self.tell(&command).await {
                     Ok(()) => return true,
-                    Err(Unrecorded::Missed(reason)) => why = reason,
-                    Err(Unrecorded::Refused(reason)) => {
+                    Err(AuditFailure::Missed(reason)) => why = reason,
+                    Err(AuditFailure::Refused(reason)) => {
                         why = reason;
                         return false;
                     }
@@ -83,13 +83,13 @@ impl AuditRecorder {
     }
 
     /// Sends an act to the leader, as far as this member knows it.
-    async fn tell(&self, command: &Command) -> Result<(), Unrecorded> {
+    async fn tell(&self, command: &Command) -> Result<(), AuditFailure> {
         let me = self.group.identity.member;
         let leader = self.group.leader_in(&self.group.raft.metrics().borrow());
         match leader {
             Some(leader) if leader.id == me => self.put(command.clone()).await,
             Some(leader) => self.pass_on(&leader.address, command).await,
-            None if self.group.member(me).is_some() => Err(Unrecorded::Missed(
+            None if self.group.member(me).is_some() => Err(AuditFailure::Missed(
                 "the cluster has no leader at the moment".to_owned(),
             )),
             None => self.ask_around(command).await,
@@ -97,7 +97,7 @@ impl AuditRecorder {
     }
 
     /// Sends an act to every other member, because a member that was just removed knows no leader.
-    async fn ask_around(&self, command: &Command) -> Result<(), Unrecorded> {
+    async fn ask_around(&self, command: &Command) -> Result<(), AuditFailure> {
         let others = self.group.members().into_values();
         let ask = |address: String| async move { self.pass_on(&address, command).await };
         let asked = others.map(|member| ask(member.address));
@@ -106,17 +106,17 @@ impl AuditRecorder {
         while let Some(answer) = answers.next().await {
             match answer {
                 Ok(()) => return Ok(()),
-                Err(Unrecorded::Missed(reason) | Unrecorded::Refused(reason)) => why = reason,
+                Err(AuditFailure::Missed(reason) | AuditFailure::Refused(reason)) => why = reason,
             }
         }
-        Err(Unrecorded::Missed(why))
+        Err(AuditFailure::Missed(why))
     }
 
-    async fn pass_on(&self, address: &str, command: &Command) -> Result<(), Unrecorded> {
-        let missed = |why: &str| Unrecorded::Missed(format!("the member at {address}: {why}"));
-        let refused = |why: &str| Unrecorded::Refused(format!("the member at {address}: {why}"));
+    async fn pass_on(&self, address: &str, command: &Command) -> Result<(), AuditFailure> {
+        let missed = |why: &str| AuditFailure::Missed(format!("the member at {address}: {why}"));
+        let refused = |why: &str| AuditFailure::Refused(format!("the member at {address}: {why}"));
         let encoded = command.encode();
-        let encoded = encoded.map_err(|error| Unrecorded::Refused(error.to_string()))?;
+        let encoded = encoded.map_err(|error| AuditFailure::Refused(error.to_string()))?;
         let channel = self.group.network.channel(address);
         let channel = channel.map_err(|error| missed(&error.to_string()))?;
         let mut client = MembersClient::new(channel);
@@ -132,13 +132,15 @@ impl AuditRecorder {
     }
 
     /// Puts an act on the trail here, if this member leads.
-    pub(super) async fn put(&self, command: Command) -> Result<(), Unrecorded> {
+    pub(super) async fn put(&self, command: Command) -> Result<(), AuditFailure> {
         match self.proposer.propose(command).await {
-            Ok(Outcome::Refused(refusal)) => Err(Unrecorded::Refused(refusal.to_string())),
+            Ok(Outcome::Refused(refusal)) => Err(AuditFailure::Refused(refusal.to_string())),
             Ok(_) => Ok(()),
-            Err(ProposeError::Invalid(error)) => Err(Unrecorded::Refused(error.to_string())),
-            Err(error @ ProposeError::Level { .. }) => Err(Unrecorded::Refused(error.to_string())),
-            Err(error) => Err(Unrecorded::Missed(error.to_string())),
+            Err(ProposeError::Invalid(error)) => Err(AuditFailure::Refused(error.to_string())),
+            Err(error @ ProposeError::Level { .. }) => {
+                Err(AuditFailure::Refused(error.to_string()))
+            }
+            Err(error) => Err(AuditFailure::Missed(error.to_string())),
         }
     }
 }

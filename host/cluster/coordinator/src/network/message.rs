@@ -7,7 +7,7 @@ use openraft::raft::AppendEntriesRequest;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::log::{LogError, Raw, decode_entry, encode_entry};
+use crate::log::{LogError, RawBytes, decode_entry, encode_entry};
 use crate::raft::{LogId, SnapshotMeta, Types, Vote};
 
 /// The first byte of every message. A build that changes a message raises it and still reads the one
@@ -35,7 +35,7 @@ struct Append<'a> {
     previous: Option<LogId>,
     committed: Option<LogId>,
     #[serde(borrow)]
-    entries: Vec<(u64, Raw<'a>)>,
+    entries: Vec<(u64, RawBytes<'a>)>,
 }
 
 /// The first message of a snapshot's stream.
@@ -114,9 +114,11 @@ pub(crate) fn encode_append(
     .map(Ok)
 }
 
-fn raw(entries: &[(u64, Vec<u8>)]) -> Vec<(u64, Raw<'_>)> {
+fn raw(entries: &[(u64, Vec<u8>)]) -> Vec<(u64, RawBytes<'_>)> {
     let entries = entries.iter();
-    entries.map(|(index, bytes)| (*index, Raw(bytes))).collect()
+    entries
+        .map(|(index, bytes)| (*index, RawBytes(bytes)))
+        .collect()
 }
 
 pub(crate) fn decode_append(bytes: &[u8]) -> Result<AppendEntriesRequest<Types>, MessageError> {

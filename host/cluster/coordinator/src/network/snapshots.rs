@@ -45,7 +45,7 @@ impl Peer {
             header: encode(&header).map_err(|source| self.failed(source))?,
             data: Vec::new(),
         };
-        let parts = std::iter::once(first).chain(Parts::of(data));
+        let parts = std::iter::once(first).chain(SnapshotChunks::of(data));
         let address = &self.member.address;
         let mut client = sized(self.network.dial.channel(address)?);
         let sent = client.install(futures::stream::iter(parts));
@@ -61,13 +61,13 @@ impl Peer {
 }
 
 /// The parts of a snapshot's data, copied one at a time.
-struct Parts {
+struct SnapshotChunks {
     data: Cursor<Vec<u8>>,
 }
 
-// === impl Parts ===
+// === impl SnapshotChunks ===
 
-impl Parts {
+impl SnapshotChunks {
     fn of(data: Vec<u8>) -> Self {
         Self {
             data: Cursor::new(data),
@@ -75,7 +75,7 @@ impl Parts {
     }
 }
 
-impl Iterator for Parts {
+impl Iterator for SnapshotChunks {
     type Item = v1::SnapshotPart;
 
     fn next(&mut self) -> Option<v1::SnapshotPart> {

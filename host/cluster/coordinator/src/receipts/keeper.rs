@@ -23,14 +23,14 @@ use crate::runtime::apart;
 
 /// Settings for the maintenance of a member's log of proofs.
 #[derive(Clone, Copy, Debug)]
-pub struct LogKeeperConfig {
+pub struct LogMaintainerConfig {
     /// How often leaves are written and checkpoints signed or fetched. Default 1 s.
     pub every: Duration,
 }
 
-/// The upkeep of one member's log. Dropping it without [`LogKeeper::stop`] ends it at once.
+/// The upkeep of one member's log. Dropping it without [`LogMaintainer::stop`] ends it at once.
 #[derive(Debug)]
-pub struct LogKeeper {
+pub struct LogMaintainer {
     stop: CancellationToken,
     tasks: Vec<JoinHandle<()>>,
 }
@@ -59,7 +59,7 @@ enum PullError {
     Sent(#[from] TileLogError),
 }
 
-impl Default for LogKeeperConfig {
+impl Default for LogMaintainerConfig {
     fn default() -> Self {
         Self {
             every: CHECKPOINT_EVERY,
@@ -67,12 +67,12 @@ impl Default for LogKeeperConfig {
     }
 }
 
-// === impl LogKeeper ===
+// === impl LogMaintainer ===
 
-impl LogKeeper {
+impl LogMaintainer {
     /// Starts the upkeep.
     pub fn start(
-        config: LogKeeperConfig,
+        config: LogMaintainerConfig,
         coordinator: Coordinator,
         peers: Arc<dyn Peers>,
         signer: CheckpointSigner,
@@ -105,7 +105,7 @@ impl LogKeeper {
     }
 }
 
-impl Drop for LogKeeper {
+impl Drop for LogMaintainer {
     fn drop(&mut self) {
         self.stop.cancel();
         self.tasks.iter().for_each(JoinHandle::abort);

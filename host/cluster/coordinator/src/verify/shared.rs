@@ -43,14 +43,14 @@ pub struct SharedVerifier {
     /// See [`SharedVerifier::linger`].
     linger_max: Duration,
     /// Proofs that wait. A circuit has an entry as long as a verification runs for it.
-    circuits: Mutex<BTreeMap<Digest, Vec<Waiting>>>,
+    circuits: Mutex<BTreeMap<Digest, Vec<PendingProof>>>,
     /// Wakes the verifications that wait for more proofs.
     arrived: Notify,
 }
 
 /// A proof that waits for its verdict.
 #[derive(Debug)]
-struct Waiting {
+struct PendingProof {
     claim: Claim,
     answer: oneshot::Sender<Answer>,
     /// When it stops waiting for more proofs.
@@ -119,7 +119,7 @@ impl SharedVerifier {
     ) -> (Answer, Duration) {
         let (start, (queued, begun)) = (Instant::now(), oneshot::channel());
         let (answer, answered) = oneshot::channel();
-        let waiting = Waiting {
+        let waiting = PendingProof {
             claim,
             answer,
             due: start + wait,
@@ -147,7 +147,7 @@ impl SharedVerifier {
         for claim in claims {
             let (answer, answered) = oneshot::channel();
             answers.push(answered);
-            waiting.push(Waiting {
+            waiting.push(PendingProof {
                 claim,
                 answer,
                 due: Instant::now(),
@@ -165,7 +165,7 @@ impl SharedVerifier {
     }
 
     /// Adds proofs to those that wait, and starts their verification unless one runs.
-    fn add(self: &Arc<Self>, circuit: Digest, waiting: Vec<Waiting>) {
+    fn add(self: &Arc<Self>, circuit: Digest, waiting: Vec<PendingProof>) {
         let mut circuits = self.lock();
         let is_first = !circuits.contains_key(&circuit);
         circuits.entry(circuit).or_default().extend(waiting);
@@ -210,7 +210,7 @@ impl SharedVerifier {
     }
 
     /// Takes the next batch once a proof is due, or enough proofs wait.
-    async fn gather(&self, circuit: &Digest) -> Option<Vec<Waiting>> {
+    async fn gather(&self, circuit: &Digest) -> Option<Vec<PendingProof>> {
         loop {
             let arrived = self.arrived.notified();
             let due = self
@@ -227,7 +227,7 @@ impl SharedVerifier {
 
     /// Takes the next batch, oldest first. Proofs of disconnected workers and callers are dropped, because
     /// these send them again.
-    fn next(&self, circuit: &Digest) -> Option<Vec<Waiting>> {
+    fn next(&self, circuit: &Digest) -> Option<Vec<PendingProof>> {
         let mut circuits = self.lock();
         let waiting = circuits.get_mut(circuit)?;
         waiting.retain(|waiting| !waiting.answer.is_closed());
@@ -245,7 +245,7 @@ impl SharedVerifier {
     }
 
     // Nothing panics while it holds the lock.
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<Digest, Vec<Waiting>>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<Digest, Vec<PendingProof>>> {
         self.circuits.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -253,7 +253,7 @@ impl SharedVerifier {
     ///
     /// If the batch fails, its proofs are verified one by one. One of them may have crashed or stalled
     /// the verifier, and that must not cost the others an attempt.
-    async fn judge(self: Arc<Self>, circuit: Digest, batch: Vec<Waiting>) -> usize {
+    async fn judge(self: Arc<Self>, circuit: Digest, batch: Vec<PendingProof>) -> usize {
         let batch = batch.into_iter();
         let (claims, (answers, _held)): (Vec<_>, (Vec<_>, Vec<_>)) =
             batch.map(|it| (it.claim, (it.answer, it.held))).unzip();

@@ -27,8 +27,8 @@ use super::confirm::Confirmation;
 use super::verifier::{NO_VERIFIER, VERIFIER_FAILED};
 use crate::inner::Inner;
 use crate::limits::{PUBLIC_INPUT_BYTES_MAX, VERIFIER_WAIT};
+use crate::proof_locks::ProofGuard;
 use crate::proposer::ProposeError;
-use crate::turns::ProofGuard;
 use crate::verify::{Claim, Verdict};
 use crate::wire;
 
@@ -85,7 +85,7 @@ impl Inner {
         self.wait_for_key(&reported).await;
         // Lock the proof: the ledger knows its task only after the completion is applied.
         let turn = match &reported.completion {
-            Completion::Proved { proof, .. } => Some(self.turns.take(*proof).await),
+            Completion::Proved { proof, .. } => Some(self.proof_locks.take(*proof).await),
             _ => None,
         };
         let prechecked = self.facts.read(|state| look(state, &reported));

@@ -10,7 +10,7 @@ use crate::inner::Inner;
 use crate::limits::{PARK_ATTEMPT_MS_MAX, PARK_LEASES_MAX, PARK_MS, PARK_QUEUE_MIN, PARK_SHARE};
 
 /// An attempt whose proof waits for a batch. It is parked until this is dropped.
-pub(super) struct Parked<'a> {
+pub(super) struct ParkedAttempt<'a> {
     inner: &'a Inner,
     attempt: AttemptRef,
     /// How long the proof may wait.
@@ -19,17 +19,17 @@ pub(super) struct Parked<'a> {
 
 impl Inner {
     /// Parks an attempt that has reported its proof, if that proof may wait.
-    pub(super) fn park(&self, attempt: AttemptRef) -> Option<Parked<'_>> {
+    pub(super) fn park(&self, attempt: AttemptRef) -> Option<ParkedAttempt<'_>> {
         let now = self.clock.now();
         let wait = self.facts.read(|state| wait(state, attempt, now))?;
         Some(self.park_for(attempt, wait))
     }
 
     /// Parks an attempt in any case.
-    pub(super) fn park_for(&self, attempt: AttemptRef, wait: Duration) -> Parked<'_> {
+    pub(super) fn park_for(&self, attempt: AttemptRef, wait: Duration) -> ParkedAttempt<'_> {
         self.hub.set_parked(attempt, true);
         self.facts.wake.notify_one();
-        Parked {
+        ParkedAttempt {
             inner: self,
             attempt,
             wait,
@@ -37,7 +37,7 @@ impl Inner {
     }
 }
 
-impl Drop for Parked<'_> {
+impl Drop for ParkedAttempt<'_> {
     fn drop(&mut self) {
         self.inner.hub.set_parked(self.attempt, false);
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
-use aureole_coordinator::blobs::{ArchivedBlobs, ArchivedPage, Keeper, RootsError};
+use aureole_coordinator::blobs::{ArchivedBlobs, ArchivedPage, BlobMaintainer, RootsError};
 use aureole_ledger::Digest;
 use aureole_store::{Blobs, Cursor};
 
@@ -52,8 +52,8 @@ async fn town() -> (BlobCluster, Arc<Proofs>) {
 }
 
 /// Waits until a member reports so many missing blobs, and so many lost ones among them.
-async fn reports(keeper: &Keeper, missing: u64, lost: u64) {
-    let upkeep = keeper.upkeep();
+async fn reports(maintainer: &BlobMaintainer, missing: u64, lost: u64) {
+    let upkeep = maintainer.upkeep();
     until(&format!("{missing} missing, {lost} lost"), async || {
         let upkeep = *upkeep.borrow();
         (upkeep.lacks(), upkeep.lost()) == (Some(missing), Some(lost))
@@ -65,28 +65,28 @@ async fn reports(keeper: &Keeper, missing: u64, lost: u64) {
 async fn a_member_reports_no_missing_blobs_only_when_it_has_those_of_every_page() {
     let (town, proofs) = town().await;
     proofs.is_down.store(true, Ordering::SeqCst);
-    let keeper = town.member(2).keep_with(Some(proofs.clone()));
-    let mut upkeep = keeper.upkeep();
+    let maintainer = town.member(2).keep_with(Some(proofs.clone()));
+    let mut upkeep = maintainer.upkeep();
     let checked = *upkeep.wait_for(|upkeep| upkeep.rounds > 2).await.unwrap();
     assert_eq!(checked.lacks(), None, "the archive was not read");
     proofs.is_down.store(false, Ordering::SeqCst);
-    reports(&keeper, 0, 0).await;
+    reports(&maintainer, 0, 0).await;
     for digest in &proofs.digests {
         assert_eq!(town.holders(digest).await, [1, 2]);
     }
-    keeper.stop().await;
+    maintainer.stop().await;
 }
 
 #[tokio::test]
 async fn a_full_member_counts_old_proofs_as_missing_and_fetches_them_when_it_has_room() {
     let (town, proofs) = town().await;
     town.member(2).gauge.0.store(0, Ordering::SeqCst);
-    let keeper = town.member(2).keep_with(Some(proofs.clone()));
-    reports(&keeper, 3, 0).await;
+    let maintainer = town.member(2).keep_with(Some(proofs.clone()));
+    reports(&maintainer, 3, 0).await;
     town.member(2).gauge.0.store(1 << 39, Ordering::SeqCst);
-    reports(&keeper, 0, 0).await;
+    reports(&maintainer, 0, 0).await;
     assert_eq!(town.holders(&proofs.digests[0]).await, [1, 2]);
-    keeper.stop().await;
+    maintainer.stop().await;
 }
 
 #[tokio::test]
@@ -96,15 +96,15 @@ async fn a_proof_on_a_member_that_is_down_is_missing_and_one_on_no_member_is_los
     first.remove(&proofs.digests[0]).await.unwrap();
     drop(first);
     town.stop(1).await;
-    let keeper = town.member(2).keep_with(Some(proofs.clone()));
-    reports(&keeper, 3, 0).await;
+    let maintainer = town.member(2).keep_with(Some(proofs.clone()));
+    reports(&maintainer, 3, 0).await;
     town.start(1).await;
-    reports(&keeper, 1, 1).await;
+    reports(&maintainer, 1, 1).await;
     // As from a backup.
     let third = town.member(3).replicated.local();
     third.put("oldest").await.unwrap();
-    reports(&keeper, 0, 0).await;
-    keeper.stop().await;
+    reports(&maintainer, 0, 0).await;
+    maintainer.stop().await;
 }
 
 #[tokio::test]
@@ -114,11 +114,11 @@ async fn a_proof_that_is_damaged_on_every_disk_is_lost() {
     town.member(2).replicated.fetch(&damaged).await.unwrap();
     town.member(1).flip(&damaged);
     town.member(2).flip(&damaged);
-    let keeper = town.member(2).keep_with(Some(proofs));
-    reports(&keeper, 1, 1).await;
+    let maintainer = town.member(2).keep_with(Some(proofs));
+    reports(&maintainer, 1, 1).await;
     let read = town.member(3).replicated.get(&damaged, 100).await;
     assert!(read.unwrap_err().is_lost());
-    keeper.stop().await;
+    maintainer.stop().await;
 }
 
 #[tokio::test]
@@ -127,9 +127,9 @@ async fn a_single_coordinator_reports_a_blob_of_its_ledger_that_is_gone_as_lost(
     let named = town.make_ready().await;
     let member = town.member(1);
     member.replicated.remove(&named[0]).await.unwrap();
-    let keeper = member.keep();
-    reports(&keeper, 1, 1).await;
-    keeper.stop().await;
+    let maintainer = member.keep();
+    reports(&maintainer, 1, 1).await;
+    maintainer.stop().await;
 }
 
 #[tokio::test]

@@ -117,11 +117,11 @@ async fn upkeep_collects_by_itself() {
     let named = town.make_ready().await;
     let member = town.member(1);
     let orphan = member.replicated.put("orphan".into()).await.unwrap();
-    let config = aureole_coordinator::blobs::KeeperConfig {
+    let config = aureole_coordinator::blobs::BlobMaintainerConfig {
         collect_every: Some(Duration::from_millis(20)),
-        ..aureole_coordinator::blobs::KeeperConfig::default()
+        ..aureole_coordinator::blobs::BlobMaintainerConfig::default()
     };
-    let keeper = aureole_coordinator::blobs::Keeper::start(
+    let maintainer = aureole_coordinator::blobs::BlobMaintainer::start(
         config,
         member.coordinator.clone(),
         member.replicated.clone(),
@@ -130,7 +130,7 @@ async fn upkeep_collects_by_itself() {
         None,
     );
     until("collected", async || town.holders(&orphan).await.is_empty()).await;
-    keeper.stop().await;
+    maintainer.stop().await;
     assert!(
         member
             .replicated

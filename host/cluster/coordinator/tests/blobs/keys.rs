@@ -106,7 +106,7 @@ async fn when_a_task_has_ended_its_key_and_its_input_are_destroyed_everywhere() 
         key_holders(&town).len() == 3 && town.holders(&input).await.len() == 3
     })
     .await;
-    let keepers = [town.member(1).keep(), town.member(2).keep()];
+    let maintainers = [town.member(1).keep(), town.member(2).keep()];
     // One is down when it happens, and catches up when it starts.
     town.stop(3).await;
     town.cancel(1).await;
@@ -122,7 +122,7 @@ async fn when_a_task_has_ended_its_key_and_its_input_are_destroyed_everywhere() 
     .await;
     let key = town.member(1).keys.key(task_id(1), input).await.unwrap();
     assert!(key.is_none());
-    drop((keepers, late));
+    drop((maintainers, late));
 }
 
 #[tokio::test]
@@ -185,7 +185,7 @@ async fn upkeep_destroys_the_key_of_a_submission_that_never_came() {
     let file = std::fs::File::open(town.member(1).dir.join(name)).unwrap();
     let an_hour_ago = SystemTime::now() - Duration::from_secs(3600);
     file.set_modified(an_hour_ago).unwrap();
-    let keeper = town.member(1).keep();
+    let maintainer = town.member(1).keep();
     let keys = &town.member(1).keys;
     until("destroyed", async || {
         keys.find(task_id(1), old.digest).await.unwrap().is_none()
@@ -193,7 +193,7 @@ async fn upkeep_destroys_the_key_of_a_submission_that_never_came() {
     .await;
     let other = keys.find(task_id(2), young.digest).await.unwrap();
     assert!(other.is_some());
-    keeper.stop().await;
+    maintainer.stop().await;
 }
 
 #[tokio::test]

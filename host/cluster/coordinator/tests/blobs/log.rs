@@ -4,7 +4,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_coordinator::receipts::{CheckpointSigner, LogKeeper, LogKeeperConfig, SignerError};
+use aureole_coordinator::receipts::{
+    CheckpointSigner, LogMaintainer, LogMaintainerConfig, SignerError,
+};
 use aureole_ledger::commands::{CompleteTask, LeaseTask};
 use aureole_ledger::{Acceptance, Command, Completion, Digest, Salt, Timings, WorkerId};
 use aureole_receipts::{Checkpoint, Head, Log, SignerKey, Tree, audit, verify_consistency};
@@ -62,12 +64,12 @@ fn checkpoint_signer(member: &Member) -> CheckpointSigner {
     member.signer.clone()
 }
 
-fn keep(member: &Member) -> LogKeeper {
-    let config = LogKeeperConfig {
+fn keep(member: &Member) -> LogMaintainer {
+    let config = LogMaintainerConfig {
         every: Duration::from_millis(20),
     };
     let peers = Arc::clone(&member.peers);
-    LogKeeper::start(
+    LogMaintainer::start(
         config,
         member.coordinator.clone(),
         peers,
@@ -120,9 +122,9 @@ async fn a_member_without_its_tiles_gets_them_from_another() {
     town.start(2).await;
     let poor = town.member(2);
     assert_eq!((poor.coordinator.log().size(), tree(poor).size()), (0, 7));
-    let keeper = keep(poor);
+    let maintainer = keep(poor);
     until("the tiles to be there", || has_all(poor)).await;
-    keeper.stop().await;
+    maintainer.stop().await;
     // And what is applied from then on follows.
     accept(&mut town, 8..=9).await;
     assert_eq!(town.member(2).coordinator.log().settle().unwrap(), 9);
@@ -137,9 +139,9 @@ async fn a_member_that_has_not_written_its_leaves_sends_them_all_the_same() {
     town.start(2).await;
     assert_eq!(town.member(1).coordinator.log().size(), 0);
     let poor = town.member(2);
-    let keeper = keep(poor);
+    let maintainer = keep(poor);
     until("the tiles to be there", || has_all(poor)).await;
-    keeper.stop().await;
+    maintainer.stop().await;
     assert_eq!(town.member(1).coordinator.log().size(), 7);
 }
 
@@ -155,11 +157,11 @@ async fn a_tile_that_cannot_be_read_keeps_the_log() {
     std::fs::create_dir(&tile).unwrap();
     // No other member is left to refill what would be dropped.
     town.stop(1).await;
-    let keeper = keep(town.member(2));
+    let maintainer = keep(town.member(2));
     accept(&mut town, 5..=5).await;
     // The audit that a start begins with is over by then: a round comes behind it on one thread.
     until("the leaf to be there", || has_all(town.member(2))).await;
-    keeper.stop().await;
+    maintainer.stop().await;
     let log = town.member(2).coordinator.log();
     assert_eq!(log.size(), 5);
 }
@@ -186,9 +188,9 @@ async fn a_member_without_others_makes_lost_tiles_anew_and_names_leaves_that_mus
         std::fs::remove_file(at(&town, name)).unwrap();
     }
     town.start(1).await;
-    let keeper = keep(town.member(1));
+    let maintainer = keep(town.member(1));
     until("tiles made of the leaves", || has_all(town.member(1))).await;
-    keeper.stop().await;
+    maintainer.stop().await;
     accept(&mut town, 6..=6).await;
     town.member(1).coordinator.compact().await.unwrap();
 
@@ -197,7 +199,7 @@ async fn a_member_without_others_makes_lost_tiles_anew_and_names_leaves_that_mus
     let kept = std::fs::read(&bundle).unwrap();
     std::fs::remove_file(&bundle).unwrap();
     town.start(1).await;
-    let keeper = keep(town.member(1));
+    let maintainer = keep(town.member(1));
     let log = town.member(1).coordinator.log();
     until("what is wrong", || async { log.trouble().is_some() }).await;
     let told = log.trouble().unwrap();
@@ -205,7 +207,7 @@ async fn a_member_without_others_makes_lost_tiles_anew_and_names_leaves_that_mus
     std::fs::write(&bundle, kept).unwrap();
     until("what was put back", || has_all(town.member(1))).await;
     until("an end of it", || async { log.trouble().is_none() }).await;
-    keeper.stop().await;
+    maintainer.stop().await;
     town.member(1).coordinator.compact().await.unwrap();
 }
 
@@ -214,7 +216,7 @@ async fn a_tile_that_somebody_could_not_read_is_read_again_and_told() {
     let town = town(2, 4).await;
     let log = town.member(1).coordinator.log();
     log.settle().unwrap();
-    let keeper = keep(town.member(1));
+    let maintainer = keep(town.member(1));
     until("the first audit", || has_all(town.member(1))).await;
     let tile = town.receipts_of(1).join("tile/0/000.p/4");
     std::fs::remove_file(&tile).unwrap();
@@ -222,7 +224,7 @@ async fn a_tile_that_somebody_could_not_read_is_read_again_and_told() {
     log.suspect();
     until("what is wrong", || async { log.trouble().is_some() }).await;
     assert!(log.trouble().unwrap().contains("000.p/4"));
-    keeper.stop().await;
+    maintainer.stop().await;
 }
 
 #[tokio::test]
@@ -243,15 +245,15 @@ async fn tiles_of_another_log_are_forgotten_and_filled() {
     std::fs::remove_dir_all(town.receipts_of(2)).unwrap();
     std::fs::rename(other.path(), town.receipts_of(2)).unwrap();
     town.start(2).await;
-    let keeper = keep(town.member(2));
+    let maintainer = keep(town.member(2));
     until("the facts' log", || has_all(town.member(2))).await;
-    keeper.stop().await;
+    maintainer.stop().await;
 }
 
 #[tokio::test]
 async fn checkpoints_follow_the_log_and_continue_each_other() {
     let mut town = town(2, 2).await;
-    let keepers = [keep(town.member(1)), keep(town.member(2))];
+    let maintainers = [keep(town.member(1)), keep(town.member(2))];
     for size in [3, 4] {
         accept(&mut town, size..=size).await;
         let signed = |member: u64| {
@@ -264,8 +266,8 @@ async fn checkpoints_follow_the_log_and_continue_each_other() {
         until("a checkpoint", || signed(1)).await;
         until("a checkpoint", || signed(2)).await;
     }
-    for keeper in keepers {
-        keeper.stop().await;
+    for maintainer in maintainers {
+        maintainer.stop().await;
     }
     let log = town.member(1).coordinator.log();
     let kept = log.folder().checkpoints().unwrap();

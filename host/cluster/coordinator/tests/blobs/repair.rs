@@ -44,13 +44,13 @@ async fn a_member_that_lost_its_disk_gets_everything_back() {
             .is_empty()
     );
 
-    let keeper = town.member(3).keep();
+    let maintainer = town.member(3).keep();
     let local = town.member(3).replicated.local().clone();
     until("all is back", async || {
         local.missing(named.clone()).await.unwrap().is_empty()
     })
     .await;
-    let mut upkeep = keeper.upkeep();
+    let mut upkeep = maintainer.upkeep();
     let idle = upkeep
         .wait_for(|upkeep| upkeep.missing == 0 && upkeep.rounds > 1)
         .await;
@@ -60,20 +60,20 @@ async fn a_member_that_lost_its_disk_gets_everything_back() {
         town.dir.path().join(key_file).exists(),
         "the key of a live task is back too"
     );
-    keeper.stop().await;
+    maintainer.stop().await;
 }
 
 #[tokio::test]
 async fn what_an_event_names_is_pulled_without_waiting_for_a_round() {
     let mut town = BlobCluster::of(2).await;
-    let keeper = town.member(2).keep();
+    let maintainer = town.member(2).keep();
     let named = town.make_ready().await;
     let local = town.member(2).replicated.local().clone();
     until("all is here", async || {
         local.missing(named.clone()).await.unwrap().is_empty()
     })
     .await;
-    keeper.stop().await;
+    maintainer.stop().await;
 }
 
 #[tokio::test]
@@ -107,14 +107,14 @@ async fn rot_that_nobody_met_is_found_by_rereading() {
     let town = BlobCluster::of(2).await;
     let digest = precious(&town).await;
     town.member(2).flip(&digest);
-    let keeper = town.member(2).keep();
+    let maintainer = town.member(2).keep();
     let file = town.member(2).file_of(&digest);
     until("mended", async || {
         std::fs::read(&file).unwrap() == b"precious bytes"
     })
     .await;
-    assert_eq!(keeper.upkeep().borrow().rotten, 1);
-    keeper.stop().await;
+    assert_eq!(maintainer.upkeep().borrow().rotten, 1);
+    maintainer.stop().await;
 }
 
 #[tokio::test]
@@ -134,14 +134,14 @@ async fn what_a_bad_sector_has_taken_comes_from_another_member() {
 
     // And without being asked for.
     lose();
-    let keeper = town.member(2).keep();
+    let maintainer = town.member(2).keep();
     until("mended", async || {
         std::fs::read(&file).is_ok_and(|bytes| bytes == b"precious bytes")
     })
     .await;
     // The read above counts too.
-    until("counted", async || keeper.upkeep().borrow().rotten == 2).await;
-    keeper.stop().await;
+    until("counted", async || maintainer.upkeep().borrow().rotten == 2).await;
+    maintainer.stop().await;
 }
 
 #[tokio::test]
@@ -175,8 +175,8 @@ async fn a_full_disk_is_not_filled_further_by_repairs() {
         local.remove(digest).await.unwrap();
     }
     gauge.0.store(0, std::sync::atomic::Ordering::SeqCst);
-    let keeper = town.member(2).keep();
-    let mut upkeep = keeper.upkeep();
+    let maintainer = town.member(2).keep();
+    let mut upkeep = maintainer.upkeep();
     let looked = upkeep.wait_for(|upkeep| upkeep.rounds > 1).await;
     assert_eq!(looked.unwrap().missing, named.len() as u64);
     assert!(local.list().await.unwrap().is_empty());
@@ -185,7 +185,7 @@ async fn a_full_disk_is_not_filled_further_by_repairs() {
         local.missing(named.clone()).await.unwrap().is_empty()
     })
     .await;
-    keeper.stop().await;
+    maintainer.stop().await;
 }
 
 #[tokio::test]
@@ -196,13 +196,13 @@ async fn a_member_that_cannot_look_at_its_disk_says_that_it_lacks_everything() {
     let folder = file.parent().unwrap();
     std::fs::remove_dir_all(folder).unwrap();
     std::fs::write(folder, "no folder").unwrap();
-    let keeper = town.member(2).keep();
-    let upkeep = keeper.upkeep();
+    let maintainer = town.member(2).keep();
+    let upkeep = maintainer.upkeep();
     until("it says so", async || {
         upkeep.borrow().missing == named.len() as u64
     })
     .await;
-    keeper.stop().await;
+    maintainer.stop().await;
 }
 
 #[tokio::test]
@@ -217,14 +217,14 @@ async fn the_key_of_a_live_task_that_nobody_has_is_missing() {
     for id in [1, 2] {
         assert!(town.member(id).keys.forget(task, input).await.unwrap());
     }
-    let keeper = town.member(2).keep();
-    let mut upkeep = keeper.upkeep();
+    let maintainer = town.member(2).keep();
+    let mut upkeep = maintainer.upkeep();
     let looked = upkeep.wait_for(|upkeep| upkeep.rounds > 0).await;
     assert_eq!(looked.unwrap().lacks(), Some(1));
     town.cancel(1).await;
     let ended = upkeep.wait_for(|upkeep| upkeep.lacks() == Some(0)).await;
     assert_eq!(ended.unwrap().keys, 0);
-    keeper.stop().await;
+    maintainer.stop().await;
 }
 
 fn secret() -> aureole_store::Secret {

@@ -10,12 +10,12 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use aureole_coordinator::blobs::{
-    BlobsService, Collector, Keeper, KeeperConfig, KeyRing, Links, Membership, Peers,
-    ReplicasService, Replicated,
+    BlobMaintainer, BlobMaintainerConfig, BlobsService, Collector, KeyRing, Links, Membership,
+    Peers, ReplicasService, Replicated,
 };
 use aureole_coordinator::receipts::{CheckpointSigner, CopyCheck, LogService};
 use aureole_coordinator::{
-    CircuitKey, Claim, Config, Coordinator, Dial, DialError, DialNothing, SystemClock, Verdict,
+    CircuitKey, Claim, Config, Coordinator, Dial, DialError, NoDialer, SystemClock, Verdict,
     Verifier, VerifyError,
 };
 use aureole_ledger::commands::{CancelTask, CompleteTask, LeaseTask, RegisterPlugin, SubmitTask};
@@ -169,7 +169,7 @@ impl BlobCluster {
             Arc::new(NullVerifier),
             Arc::new(keys.clone()),
             Arc::new(SystemClock::default()),
-            Arc::new(DialNothing),
+            Arc::new(NoDialer),
         )
         .await
         .unwrap();
@@ -355,7 +355,7 @@ impl Member {
     }
 
     /// Starts its upkeep, in a hurry.
-    pub(crate) fn keep(&self) -> Keeper {
+    pub(crate) fn keep(&self) -> BlobMaintainer {
         self.keep_with(None)
     }
 
@@ -363,15 +363,15 @@ impl Member {
     pub(crate) fn keep_with(
         &self,
         archive: Option<Arc<dyn aureole_coordinator::blobs::ArchivedBlobs>>,
-    ) -> Keeper {
-        let config = KeeperConfig {
+    ) -> BlobMaintainer {
+        let config = BlobMaintainerConfig {
             repair_every: Duration::from_millis(100),
             repair_bytes_per_second: 1 << 30,
             scrub_bytes_per_second: 1 << 30,
             collect_every: None,
-            ..KeeperConfig::default()
+            ..BlobMaintainerConfig::default()
         };
-        Keeper::start(
+        BlobMaintainer::start(
             config,
             self.coordinator.clone(),
             self.replicated.clone(),

@@ -5,24 +5,24 @@ use std::time::Duration;
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::members_client::MembersClient;
-use aureole_coordinator::DialNothing;
+use aureole_coordinator::NoDialer;
 use aureole_coordinator::blobs::{
-    Collector, Keeper, KeeperConfig, KeyRing, Links, Replicated, references,
+    BlobMaintainer, BlobMaintainerConfig, Collector, KeyRing, Links, Replicated, references,
 };
 use aureole_store::InputVault;
 
 use crate::group::{Group, PATIENCE, until};
 
 /// The upkeep of a member that can pull from no other.
-fn keep(group: &Group, id: u64) -> Keeper {
-    let links = Arc::new(Links::new(Arc::new(DialNothing)));
+fn keep(group: &Group, id: u64) -> BlobMaintainer {
+    let links = Arc::new(Links::new(Arc::new(NoDialer)));
     let depot = group.depots[&id].clone();
     let vault = group.dir.path().join(format!("vault-{id}"));
-    let config = KeeperConfig {
+    let config = BlobMaintainerConfig {
         repair_every: Duration::from_millis(100),
-        ..KeeperConfig::default()
+        ..BlobMaintainerConfig::default()
     };
-    Keeper::start(
+    BlobMaintainer::start(
         config,
         group.member(id),
         Replicated::new(depot.clone(), links.clone()),
@@ -44,7 +44,7 @@ async fn any_member_tells_what_the_disk_of_each_lacks() {
     let component = group.depots[&2].put(b"component".to_vec()).await.unwrap();
     assert!(wanted.contains(&component));
     // The third has no upkeep, which is not the same as having everything.
-    let keepers = [keep(&group, 1), keep(&group, 2)];
+    let maintainers = [keep(&group, 1), keep(&group, 2)];
 
     let follower = group.member(leader.id() % 3 + 1);
     let operator = MembersClient::new(follower.members_service());
@@ -61,8 +61,8 @@ async fn any_member_tells_what_the_disk_of_each_lacks() {
     })
     .await;
     assert_eq!(told, [(1, Some(all)), (2, Some(all - 1)), (3, None)]);
-    for keeper in keepers {
-        keeper.stop().await;
+    for maintainer in maintainers {
+        maintainer.stop().await;
     }
     group.shutdown().await;
 }
@@ -76,8 +76,8 @@ async fn a_member_that_has_read_nothing_yet_does_not_say_that_it_has_everything(
     }
     // Its log is complete but not applied: no leader has told it what is committed.
     group.start(1).await;
-    let keeper = keep(&group, 1);
-    let mut upkeep = keeper.upkeep();
+    let maintainer = keep(&group, 1);
+    let mut upkeep = maintainer.upkeep();
     let first = async {
         let told = upkeep.wait_for(|upkeep| upkeep.lacks().is_some()).await;
         told.map(|upkeep| upkeep.lacks()).unwrap()
@@ -86,6 +86,6 @@ async fn a_member_that_has_read_nothing_yet_does_not_say_that_it_has_everything(
     let (first, _) = tokio::join!(first, group.start(2));
     let first = first.unwrap();
     assert!(first.is_some_and(|missing| missing > 0), "{first:?}");
-    keeper.stop().await;
+    maintainer.stop().await;
     group.shutdown().await;
 }

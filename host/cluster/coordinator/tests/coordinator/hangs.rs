@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use aureole_api::internal::{PROGRESS, v1};
 use aureole_coordinator::{
-    CircuitKey, Claim, Coordinator, DialNothing, Verdict, Verifier, VerifyError,
+    CircuitKey, Claim, Coordinator, NoDialer, Verdict, Verifier, VerifyError,
 };
 use aureole_ledger::commands::RegisterPlugin;
 use aureole_ledger::{Digest, TaskPhase, TenantId};
@@ -164,7 +164,7 @@ async fn node_with(verifier: Arc<Frail>) -> Node {
     let mut node = Node::new().await;
     node.coordinator.shutdown().await;
     let (config, depot) = (config(node.dir.path()), node.depot.clone().into());
-    let (keys, dial) = (Arc::new(Keys), Arc::new(DialNothing));
+    let (keys, dial) = (Arc::new(Keys), Arc::new(NoDialer));
     let started = Coordinator::start(config, depot, verifier, keys, node.clock.clone(), dial);
     node.coordinator = started.await.unwrap();
     make_ready(&node.coordinator).await;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
-use aureole_coordinator::{Clock, Coordinator, DialNothing, SystemClock};
+use aureole_coordinator::{Clock, Coordinator, NoDialer, SystemClock};
 use aureole_ledger::{Digest, TaskId};
 use aureole_store::Depot;
 
@@ -30,7 +30,7 @@ async fn open(dir: &Path) -> Coordinator {
         Arc::new(NullVerifier),
         Arc::new(NullVerifier),
         clock,
-        Arc::new(DialNothing),
+        Arc::new(NoDialer),
     )
     .await
     .unwrap()

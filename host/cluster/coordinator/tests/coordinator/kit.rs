@@ -10,7 +10,7 @@ use aureole_api::internal::v1;
 use aureole_api::internal::v1::workers_client::WorkersClient;
 use aureole_api::internal::v1::workers_server::WorkersServer;
 use aureole_coordinator::{
-    CircuitKey, Claim, Clock, Config, Coordinator, DialNothing, InputKeys, KeyError, Verdict,
+    CircuitKey, Claim, Clock, Config, Coordinator, InputKeys, KeyError, NoDialer, Verdict,
     Verifier, VerifyError, WorkersService,
 };
 use aureole_ledger::commands::{CompleteTask, LeaseTask, RegisterPlugin, SharePlugin, SubmitTask};
@@ -166,7 +166,7 @@ async fn start_with(
         Arc::new(Script),
         keys,
         clock,
-        Arc::new(DialNothing),
+        Arc::new(NoDialer),
     )
     .await
     .unwrap()

@@ -73,7 +73,7 @@ fn an_abrupt_end_loses_nothing_that_was_acknowledged() {
             Arc::new(crate::kit::NullVerifier),
             Arc::new(crate::kit::NullVerifier),
             Arc::clone(&clock) as Arc<dyn aureole_coordinator::Clock>,
-            Arc::new(aureole_coordinator::DialNothing),
+            Arc::new(aureole_coordinator::NoDialer),
         )
         .await
         .unwrap()
@@ -106,7 +106,7 @@ async fn a_folder_in_use_is_refused() {
         Arc::new(crate::kit::NullVerifier),
         Arc::new(crate::kit::NullVerifier),
         Arc::clone(&node.clock) as Arc<dyn aureole_coordinator::Clock>,
-        Arc::new(aureole_coordinator::DialNothing),
+        Arc::new(aureole_coordinator::NoDialer),
     )
     .await
     .unwrap_err();
@@ -135,7 +135,7 @@ async fn a_damaged_snapshot_stops_the_start() {
         Arc::new(crate::kit::NullVerifier),
         Arc::new(crate::kit::NullVerifier),
         Arc::clone(&node.clock) as Arc<dyn aureole_coordinator::Clock>,
-        Arc::new(aureole_coordinator::DialNothing),
+        Arc::new(aureole_coordinator::NoDialer),
     )
     .await
     .unwrap_err();

@@ -7,11 +7,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use aureole_coordinator::blobs::{
-    BlobsService, Collector, DirectService, Keeper, KeeperConfig, KeyRing, Links, ReplicasService,
-    Replicated, Roots,
+    BlobMaintainer, BlobMaintainerConfig, BlobsService, Collector, DirectService, KeyRing, Links,
+    ReplicasService, Replicated, Roots,
 };
 use aureole_coordinator::receipts::{
-    CheckpointSigner, CopyCheck, LogKeeper, LogKeeperConfig, LogService,
+    CheckpointSigner, CopyCheck, LogMaintainer, LogMaintainerConfig, LogService,
 };
 use aureole_coordinator::{Coordinator, SystemClock};
 use aureole_receipts::SignerKey;
@@ -58,10 +58,10 @@ pub(super) struct Member {
     replicated: Replicated,
     keys: KeyRing,
     collector: Collector,
-    keeper: Keeper,
+    maintainer: BlobMaintainer,
     history: History,
     checkpoint_signer: CheckpointSigner,
-    log_keeper: LogKeeper,
+    log_maintainer: LogMaintainer,
     verifications: Verifications,
     listener: Mutex<Option<(SocketAddr, TcpListener)>>,
     link: Link,
@@ -138,16 +138,16 @@ impl Member {
         let roots: Vec<Arc<dyn Roots>> = vec![Arc::new(coordinator.clone()), archived.clone()];
         let collector =
             Collector::new(replicated.local().clone(), roots).with_bucket(bucket, &coordinator);
-        let keeper = Keeper::start(
-            KeeperConfig::default(),
+        let maintainer = BlobMaintainer::start(
+            BlobMaintainerConfig::default(),
             coordinator.clone(),
             replicated.clone(),
             keys.clone(),
             collector.clone(),
             Some(archived),
         );
-        let log_keeper = LogKeeper::start(
-            LogKeeperConfig::default(),
+        let log_maintainer = LogMaintainer::start(
+            LogMaintainerConfig::default(),
             coordinator.clone(),
             links,
             checkpoint_signer.clone(),
@@ -160,10 +160,10 @@ impl Member {
             replicated,
             keys,
             collector,
-            keeper,
+            maintainer,
             history,
             checkpoint_signer,
-            log_keeper,
+            log_maintainer,
             verifications,
             listener: Mutex::new(listener),
             link,
@@ -186,7 +186,7 @@ impl Member {
         let stores = Stores {
             depot: self.blobs.clone(),
             disk: self.replicated.local().clone(),
-            upkeep: self.keeper.upkeep(),
+            upkeep: self.maintainer.upkeep(),
             keys: self.keys.clone(),
             history: self.history.clone(),
         };
@@ -335,7 +335,7 @@ impl Member {
             history: self.history.clone(),
             bucket: self.replicated.bucket().cloned(),
             disk: self.replicated.local().clone(),
-            upkeep: self.keeper.upkeep(),
+            upkeep: self.maintainer.upkeep(),
         }
     }
 
@@ -379,8 +379,8 @@ impl Member {
                 tracing::error!(%error, "a background task did not shut down cleanly");
             }
         }
-        self.keeper.stop().await;
-        self.log_keeper.stop().await;
+        self.maintainer.stop().await;
+        self.log_maintainer.stop().await;
         self.coordinator.shutdown().await;
         self.history.close().await;
     }

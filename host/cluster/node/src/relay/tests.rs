@@ -20,7 +20,7 @@ use aureole_api::rest::{Health, TaskState, TenantRequest};
 use aureole_api::{Problem, codes};
 use aureole_coordinator::blobs::{KeyRing, Links, Upkeep};
 use aureole_coordinator::receipts::{CheckpointSigner, CopyCheck};
-use aureole_coordinator::{Coordinator, DialNothing, SystemClock};
+use aureole_coordinator::{Coordinator, NoDialer, SystemClock};
 use aureole_gateway::Platform as _;
 use aureole_ledger::commands;
 use aureole_ledger::{Digest, KeyId, KeyRecord, Outcome, Role, TaskId, TenantId};
@@ -352,7 +352,7 @@ async fn behind(leader: SocketAddr) -> (Local, TempDir) {
     let place = |name: &str| folder.path().join(name);
     let disk = Depot::open(&place("depot")).unwrap();
     let depot: SharedBlobs = disk.clone().into();
-    let links = Arc::new(Links::new(Arc::new(DialNothing)));
+    let links = Arc::new(Links::new(Arc::new(NoDialer)));
     let keys = KeyRing::new(InputVault::open(&place("vault")).unwrap(), links);
     // No child is started: nothing is proved, verified or inspected.
     let command = ChildCommand::current().unwrap();
@@ -367,7 +367,7 @@ async fn behind(leader: SocketAddr) -> (Local, TempDir) {
         Arc::new(ChildVerifier::new(provers.clone())),
         Arc::new(keys.clone()),
         Arc::new(SystemClock::default()),
-        Arc::new(DialNothing),
+        Arc::new(NoDialer),
     );
     let coordinator = coordinator.await.unwrap();
     let config = Config {

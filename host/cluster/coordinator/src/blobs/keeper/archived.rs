@@ -16,7 +16,7 @@ use futures::{StreamExt as _, stream};
 use tokio::time::{Instant, sleep};
 
 use super::Shared;
-use super::pull::{Pulled, absent};
+use super::pull::{PullOutcome, absent};
 use crate::blobs::collect::RootsError;
 use crate::blobs::limits::{ARCHIVE_OVERLAP_MS, ARCHIVE_PULLS_AT_ONCE, ARCHIVE_SHARE};
 
@@ -209,7 +209,7 @@ impl Checker {
         let pull = |digest: Digest| async move {
             match can_pull {
                 true => (digest, shared.pull(&digest, ARCHIVE_PULLS_AT_ONCE).await),
-                false => (digest, Pulled::Failed),
+                false => (digest, PullOutcome::Failed),
             }
         };
         let pulls = stream::iter(missing).map(pull);
@@ -218,11 +218,11 @@ impl Checker {
             .collect()
             .await;
         for (digest, pulled) in pulls {
-            if pulled == Pulled::Here {
+            if pulled == PullOutcome::Here {
                 continue;
             }
             found.missing += 1;
-            found.lost += u64::from(pulled == Pulled::Lost);
+            found.lost += u64::from(pulled == PullOutcome::Lost);
             let needing = blobs.iter().filter(|(_, named)| *named == digest);
             found.oldest = needing.map(|(ended, _)| *ended).chain(found.oldest).min();
         }

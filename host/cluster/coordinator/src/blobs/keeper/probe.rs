@@ -24,7 +24,7 @@ pub enum StorageFault {
 }
 
 /// When the object store last passed its test, and how many of its requests had failed by then.
-type Passed = Option<(Instant, u64)>;
+type LastGoodProbe = Option<(Instant, u64)>;
 
 impl fmt::Display for StorageFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -51,7 +51,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
             }
             // The fault may have lasted until this test.
             let seen_at = fault.or(before).map(|_| shared.coordinator.now());
-            let rotten = shared.replicated.take_rot();
+            let rotten = shared.replicated.take_corruptions();
             if seen_at.is_some() || rotten > 0 {
                 shared.upkeep.send_modify(|upkeep| {
                     upkeep.fault = fault;
@@ -68,7 +68,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
 
 async fn probe(
     shared: &Shared,
-    passed: &mut Passed,
+    passed: &mut LastGoodProbe,
 ) -> Result<(), (StorageFault, Box<dyn Error + Send + Sync>)> {
     let depot = shared.replicated.local().check().await;
     depot.map_err(|error| match error {
@@ -84,7 +84,11 @@ async fn probe(
     Ok(())
 }
 
-async fn probe_store(bucket: &Bucket, member: u64, passed: &mut Passed) -> Result<(), DepotError> {
+async fn probe_store(
+    bucket: &Bucket,
+    member: u64,
+    passed: &mut LastGoodProbe,
+) -> Result<(), DepotError> {
     let failed: u64 = bucket.requests().values().map(|it| it.failed).sum();
     if passed.is_none_or(|(at, before)| failed > before || at.elapsed() >= QUIET_PROBE_EVERY) {
         bucket.check_health(member).await?;

@@ -16,7 +16,7 @@ use crate::blobs::references::references;
 
 /// The result of fetching a blob.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Pulled {
+pub(super) enum PullOutcome {
     /// It is on this disk.
     Here,
     /// Every member has answered, and none has an intact copy.
@@ -123,9 +123,9 @@ impl Shared {
         let (mut failed, mut lost) = (Vec::new(), Vec::new());
         for digest in missing {
             match self.pull(&digest, 1).await {
-                Pulled::Here => self.upkeep.send_modify(|upkeep| upkeep.missing -= 1),
-                Pulled::Lost => lost.push(digest),
-                Pulled::Failed => failed.push(digest),
+                PullOutcome::Here => self.upkeep.send_modify(|upkeep| upkeep.missing -= 1),
+                PullOutcome::Lost => lost.push(digest),
+                PullOutcome::Failed => failed.push(digest),
             }
         }
         if failed.is_empty() && lost.is_empty() {
@@ -237,23 +237,23 @@ impl Shared {
     }
 
     /// Fetches a blob and pauses for the rate limit, which `at_once` concurrent fetches share.
-    pub(super) async fn pull(&self, digest: &Digest, at_once: usize) -> Pulled {
+    pub(super) async fn pull(&self, digest: &Digest, at_once: usize) -> PullOutcome {
         match self.replicated.repair(digest).await {
             Ok(bytes) => {
                 self.set_damaged(digest, false);
                 self.upkeep.send_modify(|upkeep| upkeep.pulled += 1);
                 pause(bytes, self.config.repair_bytes_per_second / at_once as u64).await;
-                Pulled::Here
+                PullOutcome::Here
             }
             // The record and its blob may have been removed meanwhile.
             Err(error) if error.is_lost() => {
                 tracing::debug!(%digest, "no member has an intact copy of a blob");
-                Pulled::Lost
+                PullOutcome::Lost
             }
             Err(error) => {
                 tracing::warn!(%digest, error = &error as &dyn std::error::Error,
                     "a missing blob could not be fetched from another member");
-                Pulled::Failed
+                PullOutcome::Failed
             }
         }
     }

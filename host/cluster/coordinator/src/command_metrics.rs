@@ -11,7 +11,7 @@ use aureole_telemetry::LeaderMeters;
 
 /// The subject of a command, for the metrics.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Note {
+pub(crate) enum CommandSummary {
     /// The command queues a task of this kind.
     Submits(&'static str),
     /// The command grants a lease.
@@ -26,9 +26,9 @@ pub(crate) enum Note {
     Nothing,
 }
 
-// === impl Note ===
+// === impl CommandSummary ===
 
-impl Note {
+impl CommandSummary {
     /// Notes what a command is about.
     pub(crate) fn of(command: &Command) -> Self {
         match command {
@@ -136,7 +136,10 @@ mod tests {
     fn page(counted: &[(Command, Outcome)]) -> String {
         let meters = Meters::new().unwrap();
         for (command, outcome) in counted {
-            assert_eq!(Note::of(command).count(outcome, &meters.leader()), None);
+            assert_eq!(
+                CommandSummary::of(command).count(outcome, &meters.leader()),
+                None
+            );
         }
         meters.page(Sheet::default()).unwrap()
     }
@@ -183,7 +186,7 @@ mod tests {
 
     #[test]
     fn a_completion_names_the_task_whose_times_count() {
-        let note = Note::Completes(TASK);
+        let note = CommandSummary::Completes(TASK);
         let outcome = Outcome::Completed {
             stop: Vec::new(),
             leaf: None,

@@ -21,7 +21,7 @@ pub(crate) struct ProofLocks {
 /// The lock on one proof. Dropping it releases the lock.
 #[derive(Debug)]
 pub(crate) struct ProofGuard {
-    turns: Arc<ProofLocks>,
+    proof_locks: Arc<ProofLocks>,
     proof: Digest,
 }
 
@@ -37,8 +37,8 @@ impl ProofLocks {
             // Created before the check, so that a release in between is not missed.
             let ended = self.ended.notified();
             if self.lock().insert(proof) {
-                let turns = Arc::clone(self);
-                return ProofGuard { turns, proof };
+                let proof_locks = Arc::clone(self);
+                return ProofGuard { proof_locks, proof };
             }
             ended.await;
         }
@@ -54,7 +54,7 @@ impl ProofLocks {
 
 impl Drop for ProofGuard {
     fn drop(&mut self) {
-        self.turns.lock().remove(&self.proof);
-        self.turns.ended.notify_waiters();
+        self.proof_locks.lock().remove(&self.proof);
+        self.proof_locks.ended.notify_waiters();
     }
 }
