@@ -8,7 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use aureole_api::internal::v1;
-use aureole_ledger::{AttemptRef, Digest, Distrust, Millis, Stage, TaskId, WorkerId, WorkerView};
+use aureole_ledger::{
+    AttemptRef, Digest, Millis, Stage, TaskId, TrustRecord, WorkerId, WorkerView,
+};
 use tokio::sync::{mpsc, watch};
 use tonic::Status;
 
@@ -39,7 +41,7 @@ pub struct WorkerStatus {
     /// Whether it asked for no further assignments.
     pub draining: bool,
     /// The ledger's record of its invalid proofs and quarantine.
-    pub distrust: Distrust,
+    pub distrust: TrustRecord,
     /// The largest k of a circuit that it accepts; 0 if it did not report one.
     pub k_max: u32,
     /// The version of its program; empty if it did not report one.
@@ -375,7 +377,7 @@ impl Hub {
                 backends: worker.backends.clone(),
                 warm: worker.warm.clone(),
                 draining: worker.draining,
-                distrust: Distrust::default(),
+                distrust: TrustRecord::default(),
                 k_max: worker.k_max,
                 version: worker.version.clone(),
                 set_aside: worker.failures.set_aside(),

@@ -2,7 +2,7 @@
 
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::{
-    Basis, CircuitId, Explanation, Lack, Outage, State, TaskPhase, Wait, admit, explain,
+    Basis, CircuitId, Explanation, Outage, State, TaskPhase, UnmetRequirement, Wait, admit, explain,
 };
 use aureole_verbs::{Caller, ExplainTask};
 
@@ -124,14 +124,16 @@ fn basis(basis: Basis) -> String {
     }
 }
 
-fn lack(lack: &Lack) -> String {
+fn lack(lack: &UnmetRequirement) -> String {
     match lack {
-        Lack::Backend(backend) => format!("a worker was built without the backend {backend}"),
-        Lack::K { needed, largest } => {
+        UnmetRequirement::Backend(backend) => {
+            format!("a worker was built without the backend {backend}")
+        }
+        UnmetRequirement::K { needed, largest } => {
             format!("the circuit has k = {needed}, and a worker's limits.k_max is {largest}")
         }
-        Lack::Health => "a worker is set aside after repeated failures".to_owned(),
-        Lack::Refusal(code) => format!("a worker refused it with {code}"),
+        UnmetRequirement::Health => "a worker is set aside after repeated failures".to_owned(),
+        UnmetRequirement::Refusal(code) => format!("a worker refused it with {code}"),
     }
 }
 

@@ -13,8 +13,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use aureole_api::Problem;
 use aureole_ledger::{
-    CircuitId, CircuitState, Digest, Idempotency, Millis, PluginState, Refusal, State, TaskId,
-    TenantId, UnderWay,
+    CircuitId, CircuitState, Digest, Idempotency, Millis, PendingUploads, PluginState, Refusal,
+    State, TaskId, TenantId,
 };
 
 use super::{Desk, refused};
@@ -95,7 +95,7 @@ impl Incoming {
         }
     }
 
-    fn add_to(&self, sum: &mut UnderWay) {
+    fn add_to(&self, sum: &mut PendingUploads) {
         sum.tasks += 1;
         match self {
             Self::Component { bytes, .. } => {
@@ -115,7 +115,7 @@ impl Incoming {
         &self,
         state: &State,
         tenant: &TenantId,
-        under_way: &UnderWay,
+        under_way: &PendingUploads,
         now: Millis,
     ) -> Result<(), Refusal> {
         match self {
@@ -176,8 +176,8 @@ impl Intake {
     }
 }
 
-fn sum<'a>(incoming: impl Iterator<Item = &'a Incoming>) -> UnderWay {
-    incoming.fold(UnderWay::default(), |mut sum, incoming| {
+fn sum<'a>(incoming: impl Iterator<Item = &'a Incoming>) -> PendingUploads {
+    incoming.fold(PendingUploads::default(), |mut sum, incoming| {
         incoming.add_to(&mut sum);
         sum
     })
@@ -296,7 +296,7 @@ mod tests {
             input(1),
             input(2),
         ];
-        let expected = UnderWay {
+        let expected = PendingUploads {
             tasks: 4,
             input_bytes: 200,
             plugins: 1,

@@ -1,7 +1,7 @@
 //! A plugin's settings, and the checks before its upload or sharing.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_ledger::{Digest, Naming, PluginRecord, PluginSettings, UnderWay, commands};
+use aureole_ledger::{Digest, Naming, PendingUploads, PluginRecord, PluginSettings, commands};
 use aureole_verbs::{Caller, ConfigurePlugin, GetPluginSettings, PreflightPlugin};
 
 use super::circuits::usable;
@@ -98,7 +98,7 @@ impl Handle<PreflightPlugin> for Desk {
                 free.map_err(|refusal| refused(&refusal))?;
             }
             if plan.upload && !state.owns(tenant, &component) {
-                let room = state.check_plugin_share(tenant, &UnderWay::default());
+                let room = state.check_plugin_share(tenant, &PendingUploads::default());
                 room.map_err(|refusal| refused(&refusal))?;
             }
             Ok(())

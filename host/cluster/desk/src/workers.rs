@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use aureole_api::{Problem, codes, internal::TOGETHER, rest};
 use aureole_ledger::commands;
-use aureole_ledger::{Distrust, WorkerId};
+use aureole_ledger::{TrustRecord, WorkerId};
 use aureole_verbs::{Caller, ListWorkers, Perform, TrustWorker};
 
 use super::{Desk, Handle};
@@ -13,7 +13,7 @@ use super::{Desk, Handle};
 
 impl Handle<ListWorkers> for Desk {
     async fn handle(&self, _: &Caller, _: ListWorkers) -> Result<rest::WorkerList, Problem> {
-        let held: Vec<(WorkerId, Distrust)> = self.coordinator.read(|state| {
+        let held: Vec<(WorkerId, TrustRecord)> = self.coordinator.read(|state| {
             let held = state.distrusted();
             held.map(|(worker, distrust)| (worker.clone(), *distrust))
                 .collect()
@@ -87,7 +87,7 @@ impl Handle<TrustWorker> for Desk {
     }
 }
 
-fn info(worker: &WorkerId, distrust: Distrust) -> rest::WorkerInfo {
+fn info(worker: &WorkerId, distrust: TrustRecord) -> rest::WorkerInfo {
     rest::WorkerInfo {
         name: worker.to_string(),
         joined: false,

@@ -122,7 +122,7 @@ pub enum Act {
 
 /// The newest acts, up to the ledger's limit, and the acts that are not archived yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Trail {
+pub(crate) struct AuditTrail {
     /// The number of acts so far.
     count: u64,
     /// The newest acts, oldest first.
@@ -131,9 +131,9 @@ pub(crate) struct Trail {
     archived: u64,
 }
 
-// === impl Trail ===
+// === impl AuditTrail ===
 
-impl Trail {
+impl AuditTrail {
     pub(crate) fn add(&mut self, at: Millis, actor: &str, tenant: TenantId, act: Act) {
         self.count += 1;
         self.kept.push_back(AuditEntry {

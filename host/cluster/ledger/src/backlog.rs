@@ -11,7 +11,7 @@ use crate::{CircuitId, Digest, Millis, Priority, State, TaskKind, TenantId};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Backlog {
     /// The queued tasks by tenant and priority, in that order. Empty queues are left out.
-    pub depths: Vec<Depth>,
+    pub depths: Vec<QueueDepth>,
     /// The time that one worker would need for each tenant's queued tasks, in milliseconds.
     pub work_ms: BTreeMap<TenantId, u64>,
 }
@@ -19,7 +19,7 @@ pub struct Backlog {
 /// The queued tasks of a tenant with one priority. Includes tasks in back-off, but not tasks that
 /// wait for their circuit.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Depth {
+pub struct QueueDepth {
     /// The tenant that owns the tasks.
     pub tenant: TenantId,
     /// The tasks' priority.
@@ -38,7 +38,7 @@ impl State {
     pub fn backlog(&self, threads: u32) -> Backlog {
         let depths = self
             .depths()
-            .map(|(tenant, priority, tasks, oldest_at)| Depth {
+            .map(|(tenant, priority, tasks, oldest_at)| QueueDepth {
                 tenant: tenant.clone(),
                 priority,
                 tasks,

@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::limits::{CEREMONY_WAIT_MS, REFUSED_PROOF_WAIT_MS};
 use crate::{
-    Attempt, Digest, Millis, Need, State, TaskKind, TaskRecord, WorkerHealth, WorkerId, WorkerView,
-    codes,
+    Attempt, Digest, MemoryNeed, Millis, State, TaskKind, TaskRecord, WorkerHealth, WorkerId,
+    WorkerView, codes,
 };
 
 /// The backend that a task is assumed to need while its plugin's backend is unknown.
@@ -45,7 +45,7 @@ pub type PluginBackends = BTreeMap<Digest, String>;
 
 /// Why a worker does not get a task.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Lack {
+pub enum UnmetRequirement {
     /// The worker's build lacks this backend.
     Backend(String),
     /// The worker's largest k is too small.
@@ -64,7 +64,7 @@ pub enum Lack {
 /// What a task needs from a worker.
 #[derive(Debug)]
 pub(crate) struct Demand<'a> {
-    pub(crate) memory: Need,
+    pub(crate) memory: MemoryNeed,
     /// See [`State::is_long`].
     pub(crate) is_long: bool,
     backend: &'a str,
@@ -76,7 +76,7 @@ pub(crate) struct Demand<'a> {
 
 /// An attempt that ended with a problem.
 #[derive(Clone, Copy)]
-struct Setback<'a> {
+struct FailedAttempt<'a> {
     worker: &'a WorkerId,
     code: &'a str,
     at: Millis,
@@ -96,8 +96,8 @@ pub fn is_workers_refusal(
     if !is_refusal(code) || !workers.iter().any(|view| view.id == *worker) {
         return false;
     }
-    let mut setbacks = setbacks(task);
-    setbacks.push(Setback {
+    let mut failed_attempts = failed_attempts(task);
+    failed_attempts.push(FailedAttempt {
         worker,
         code,
         at: 0,
@@ -105,7 +105,7 @@ pub fn is_workers_refusal(
     let demand = Demand::of_kind(state, &task.kind, state.need_of(task), backends);
     let able = demand.able(state, workers);
     able.iter()
-        .any(|view| outdoes_refusers(view, &setbacks, workers))
+        .any(|view| outdoes_refusers(view, &failed_attempts, workers))
 }
 
 /// Says whether a worker other than `worker` could repeat a task.
@@ -117,7 +117,7 @@ pub fn has_second_worker(
     backends: &PluginBackends,
 ) -> bool {
     let mut demand = Demand::of_kind(state, &task.kind, state.need_of(task), backends);
-    let mut refusals = setbacks(task);
+    let mut refusals = failed_attempts(task);
     demand.admit_second(state, task, worker, workers);
     refusals.retain(|it| it.worker != worker && it.code != codes::CEREMONY_MISSING);
     demand.able(state, workers).iter().any(|view| {
@@ -132,7 +132,7 @@ impl<'a> Demand<'a> {
     pub(crate) fn of_kind(
         state: &State,
         kind: &TaskKind,
-        memory: Need,
+        memory: MemoryNeed,
         backends: &'a PluginBackends,
     ) -> Self {
         let plugin = state.plugin_of(kind);
@@ -159,23 +159,29 @@ impl<'a> Demand<'a> {
         backends: &'a PluginBackends,
     ) -> Self {
         let mut demand = Self::of_kind(state, &task.kind, state.need_of(task), backends);
-        let setbacks = setbacks(task);
-        let Some(last) = setbacks.last() else {
+        let failed_attempts = failed_attempts(task);
+        let Some(last) = failed_attempts.last() else {
             return demand;
         };
-        if let Some(first) = setbacks
+        if let Some(first) = failed_attempts
             .iter()
             .rfind(|it| it.code == codes::KEY_UNCONFIRMED)
         {
             demand.admit_second(state, task, first.worker, workers);
         }
         let mut left = demand.able(state, workers);
-        left.retain(|view| !setbacks.iter().any(|it| it.bars(view, &task.kind, now)));
+        left.retain(|view| {
+            !failed_attempts
+                .iter()
+                .any(|it| it.bars(view, &task.kind, now))
+        });
         // A better worker is worth waiting for even while it restarts.
-        prefer(&mut left, |view| outdoes_refusers(view, &setbacks, workers));
+        prefer(&mut left, |view| {
+            outdoes_refusers(view, &failed_attempts, workers)
+        });
         left.retain(|view| view.takes_tasks());
         prefer(&mut left, |view| view.health == WorkerHealth::Healthy);
-        if setbacks.len() == 1
+        if failed_attempts.len() == 1
             && last.code == codes::WORKER_TOO_SMALL
             && !matches!(task.kind, TaskKind::Prove { .. })
         {
@@ -184,7 +190,9 @@ impl<'a> Demand<'a> {
         }
         prefer(&mut left, |view| view.id != *last.worker);
         prefer(&mut left, |view| {
-            setbacks.iter().all(|setback| view.id != *setback.worker)
+            failed_attempts
+                .iter()
+                .all(|failed_attempt| view.id != *failed_attempt.worker)
         });
         demand.among = Some(left.into_iter().map(|view| &view.id).collect());
         demand
@@ -225,27 +233,33 @@ impl<'a> Demand<'a> {
     }
 
     /// Returns what a worker's build or configuration lacks, apart from memory.
-    pub(crate) fn lack(&self, view: &WorkerView) -> Option<Lack> {
+    pub(crate) fn lack(&self, view: &WorkerView) -> Option<UnmetRequirement> {
         if !view.backends.is_empty() && !view.backends.contains(self.backend) {
-            return Some(Lack::Backend(self.backend.to_owned()));
+            return Some(UnmetRequirement::Backend(self.backend.to_owned()));
         }
-        (view.k_max != 0 && view.k_max < self.k).then_some(Lack::K {
+        (view.k_max != 0 && view.k_max < self.k).then_some(UnmetRequirement::K {
             needed: self.k,
             largest: view.k_max,
         })
     }
 
     /// Returns why a worker does not get the task, apart from memory.
-    pub(crate) fn obstacle(&self, view: &WorkerView, task: &TaskRecord) -> Option<Lack> {
+    pub(crate) fn obstacle(
+        &self,
+        view: &WorkerView,
+        task: &TaskRecord,
+    ) -> Option<UnmetRequirement> {
         if let Some(lack) = self.lack(view) {
             return Some(lack);
         }
         if view.health == WorkerHealth::SetAside {
-            return Some(Lack::Health);
+            return Some(UnmetRequirement::Health);
         }
-        let refusal = setbacks(task).into_iter().rfind(|it| is_refusal(it.code))?;
+        let refusal = failed_attempts(task)
+            .into_iter()
+            .rfind(|it| is_refusal(it.code))?;
         self.fits(view)
-            .then(|| Lack::Refusal(refusal.code.to_owned()))
+            .then(|| UnmetRequirement::Refusal(refusal.code.to_owned()))
     }
 
     fn fits(&self, view: &WorkerView) -> bool {
@@ -259,9 +273,9 @@ impl<'a> Demand<'a> {
     }
 }
 
-// === impl Setback ===
+// === impl FailedAttempt ===
 
-impl Setback<'_> {
+impl FailedAttempt<'_> {
     /// Says whether this refusal is so recent that the worker would repeat it.
     fn bars(&self, view: &WorkerView, kind: &TaskKind, now: Millis) -> bool {
         let age = now.saturating_sub(self.at);
@@ -304,16 +318,16 @@ impl State {
 }
 
 /// Returns the attempts that their workers may have spoiled, oldest first.
-fn setbacks(task: &TaskRecord) -> Vec<Setback<'_>> {
+fn failed_attempts(task: &TaskRecord) -> Vec<FailedAttempt<'_>> {
     let failed = task.attempts.iter().filter(|it| it.may_be_workers_fault());
-    let setbacks = failed.filter_map(|attempt| {
-        Some(Setback {
+    let failed_attempts = failed.filter_map(|attempt| {
+        Some(FailedAttempt {
             worker: &attempt.worker,
             code: &attempt.problem.as_ref()?.code,
             at: attempt.ended_at?,
         })
     });
-    setbacks.collect()
+    failed_attempts.collect()
 }
 
 fn is_refusal(code: &str) -> bool {
@@ -328,8 +342,12 @@ fn prefer(workers: &mut Vec<&WorkerView>, is_preferred: impl Fn(&WorkerView) -> 
 }
 
 /// Says whether a worker can do more than each known worker that refused the task.
-fn outdoes_refusers(view: &WorkerView, setbacks: &[Setback<'_>], workers: &[WorkerView]) -> bool {
-    let mut refusals = setbacks.iter().filter(|it| is_refusal(it.code));
+fn outdoes_refusers(
+    view: &WorkerView,
+    failed_attempts: &[FailedAttempt<'_>],
+    workers: &[WorkerView],
+) -> bool {
+    let mut refusals = failed_attempts.iter().filter(|it| is_refusal(it.code));
     refusals.all(|refusal| {
         let refuser = workers.iter().find(|other| other.id == *refusal.worker);
         refuser.is_none_or(|refuser| outdoes(view, refuser, refusal.code))

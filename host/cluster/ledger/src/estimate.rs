@@ -30,7 +30,7 @@ pub struct Measured {
 
 /// How fast this cluster's workers are, over all circuits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Pace {
+pub struct ProvingSpeed {
     /// Proofs that were counted.
     pub proofs: u32,
     /// Nanoseconds that one unit of `CircuitFacts::work` takes on one thread.
@@ -60,14 +60,14 @@ pub struct Estimate {
     /// The expected duration.
     pub duration_ms: Millis,
     /// The expected peak memory.
-    pub memory: Need,
+    pub memory: MemoryNeed,
     /// The source of both figures.
     pub basis: Basis,
 }
 
 /// The memory to set aside for an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Need {
+pub struct MemoryNeed {
     /// The bytes to set aside. A smaller worker sets aside all its memory.
     pub bytes: u64,
     /// The minimum: a worker with less memory is too small for the task. It is predicted from the
@@ -114,9 +114,9 @@ fn average(old: u64, sample: u64, count: u32) -> u64 {
     }
 }
 
-// === impl Need ===
+// === impl MemoryNeed ===
 
-impl Need {
+impl MemoryNeed {
     /// Returns the bytes to set aside on a worker with `memory_bytes`; `None` when the worker is
     /// too small for the task. A worker that does not report its memory (0) is never too small.
     pub fn on(self, memory_bytes: u64) -> Option<u64> {
@@ -164,9 +164,9 @@ impl Measured {
     }
 }
 
-// === impl Pace ===
+// === impl ProvingSpeed ===
 
-impl Pace {
+impl ProvingSpeed {
     /// Counts a proof of `work` units that would have taken `prove_us` on one thread.
     pub(crate) fn count(&mut self, work: u64, prove_us: u64) {
         let Some(nanos) = prove_us.saturating_mul(1000).checked_div(work) else {
@@ -178,7 +178,7 @@ impl Pace {
 }
 
 /// Microseconds by part.
-struct Parts {
+struct StageMicros {
     prove: u64,
     witness: u64,
     keygen: u64,
@@ -231,7 +231,7 @@ impl State {
     /// workers. A worker that reports more is not believed, or the proof would wait forever for a
     /// machine that does not exist. If a circuit has no such figure, a worker may correct the
     /// assumption within the limits for measurements.
-    pub(crate) fn need_of(&self, task: &TaskRecord) -> Need {
+    pub(crate) fn need_of(&self, task: &TaskRecord) -> MemoryNeed {
         let need = self.memory_need(&task.kind);
         let most = match (task.kind, need.least) {
             (TaskKind::Prove { .. }, 0) => need.bytes.saturating_mul(MEMORY_CORRECTION_MAX),
@@ -239,24 +239,24 @@ impl State {
             (TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. }, _) => u64::MAX,
         };
         let needed = self.needed(&task.id).map(|needed| needed.min(most));
-        needed.map_or(need, |needed| Need {
+        needed.map_or(need, |needed| MemoryNeed {
             bytes: need.bytes.max(needed),
             least: need.least.max(needed),
         })
     }
 
     /// Returns the memory that an attempt at a task of some kind needs.
-    pub fn memory_need(&self, kind: &TaskKind) -> Need {
+    pub fn memory_need(&self, kind: &TaskKind) -> MemoryNeed {
         let TaskKind::Prove { circuit, .. } = kind else {
-            return Need::guess(MEMORY_ASSUMED_BYTES);
+            return MemoryNeed::guess(MEMORY_ASSUMED_BYTES);
         };
         let known = self.provable_circuit(circuit);
         let (predicted, measured) = known.map_or((0, 0), |(record, facts)| {
             (facts.memory_bytes, record.measured.peak_memory_bytes)
         });
         match (predicted, measured) {
-            (0, 0) => Need::guess(MEMORY_ASSUMED_BYTES),
-            (0, measured) => Need::guess(with_margin(measured)),
+            (0, 0) => MemoryNeed::guess(MEMORY_ASSUMED_BYTES),
+            (0, measured) => MemoryNeed::guess(with_margin(measured)),
             (predicted, measured) => {
                 let least = predicted / MEMORY_CORRECTION_MAX;
                 let most = predicted.saturating_mul(MEMORY_CORRECTION_MAX);
@@ -264,7 +264,7 @@ impl State {
                     0 => predicted,
                     measured => with_margin(measured).clamp(least, most),
                 };
-                Need {
+                MemoryNeed {
                     bytes,
                     least: predicted,
                 }
@@ -272,8 +272,8 @@ impl State {
         }
     }
 
-    fn parts(&self, kind: &TaskKind) -> Parts {
-        let fixed = |prove| Parts {
+    fn parts(&self, kind: &TaskKind) -> StageMicros {
+        let fixed = |prove| StageMicros {
             prove,
             witness: 0,
             keygen: 0,
@@ -286,7 +286,7 @@ impl State {
         }
     }
 
-    fn proof_parts(&self, circuit: &CircuitId) -> Parts {
+    fn proof_parts(&self, circuit: &CircuitId) -> StageMicros {
         let record = self.circuit(circuit);
         let measured = record.map(|record| record.measured).unwrap_or_default();
         let work = self.provable_circuit(circuit).map_or(0, |(_, it)| it.work);
@@ -301,7 +301,7 @@ impl State {
             (proofs, _) => (measured.prove_us, Basis::Measured { proofs }),
         };
         let prove = prove.min(DURATION_US_MAX);
-        Parts {
+        StageMicros {
             prove,
             witness: measured.witness_us,
             // Keys take a sixth of a proof on one thread, measured for k of 12 and 14.

@@ -7,11 +7,12 @@ use std::collections::BTreeSet;
 use crate::demand::Demand;
 use crate::fair::FairQueue;
 use crate::limits::POSITION_MAX;
-use crate::place::{Fit, FreeWorkers, Only, larger_worker};
+use crate::placement::{Fit, FreeWorkers, WorkerFilter, larger_worker};
 use crate::plan::circuit_digest;
 use crate::{
-    CircuitId, CircuitState, Estimate, Lack, Lease, Millis, PluginBackends, Problem, State, TaskId,
-    TaskKind, TaskPhase, TaskRecord, TaskState, TenantId, WorkerId, WorkerView, codes,
+    CircuitId, CircuitState, Estimate, Lease, Millis, PluginBackends, Problem, State, TaskId,
+    TaskKind, TaskPhase, TaskRecord, TaskState, TenantId, UnmetRequirement, WorkerId, WorkerView,
+    codes,
 };
 
 /// A task's status, and the reason why it waits.
@@ -83,7 +84,7 @@ pub enum Wait {
     /// A worker that can run the task: each joined worker lacks something.
     AbleWorker {
         /// What the workers lack.
-        lacks: BTreeSet<Lack>,
+        lacks: BTreeSet<UnmetRequirement>,
     },
     /// A larger worker than any that is joined.
     LargerWorker {
@@ -129,7 +130,10 @@ pub fn explain(
     let wait = wait(state, now, task)
         .unwrap_or_else(|| room(state, task, &demand, &places, workers, ahead.as_ref()));
     let digest = circuit_digest(state, &task.kind);
-    let (threads, warm) = match (task.lease(), places.find(&demand, digest, 1, &Only::Any)) {
+    let (threads, warm) = match (
+        task.lease(),
+        places.find(&demand, digest, 1, &WorkerFilter::Any),
+    ) {
         (Some(lease), _) => (lease.threads, is_warm(state, task, &lease.worker, workers)),
         (None, Fit::Now(placed)) => (
             placed.threads,
@@ -203,14 +207,14 @@ fn is_warm(state: &State, task: &TaskRecord, worker: &WorkerId, workers: &[Worke
 }
 
 /// The tasks that are leased before a given task.
-struct Ahead {
+struct TasksAhead {
     position: Position,
     /// The total charge of those tasks, in thread-milliseconds.
     charge: u64,
 }
 
 /// Simulates the order of leasing up to a task's turn; `None` when the task is not leasable now.
-fn ahead(state: &State, now: Millis, task: &TaskRecord) -> Option<Ahead> {
+fn ahead(state: &State, now: Millis, task: &TaskRecord) -> Option<TasksAhead> {
     let TaskState::Queued { not_before } = task.state else {
         return None;
     };
@@ -223,7 +227,7 @@ fn ahead(state: &State, now: Millis, task: &TaskRecord) -> Option<Ahead> {
         if candidate.key.task == task.id || ahead >= POSITION_MAX {
             let exact = candidate.key.task == task.id;
             let position = Position { ahead, exact };
-            return Some(Ahead { position, charge });
+            return Some(TasksAhead { position, charge });
         }
         let other = state.task(&candidate.key.task);
         let cost = other.map_or(1, |other| state.charge_of(&other.kind));
@@ -264,10 +268,10 @@ fn room(
     demand: &Demand<'_>,
     places: &FreeWorkers<'_>,
     workers: &[WorkerView],
-    ahead: Option<&Ahead>,
+    ahead: Option<&TasksAhead>,
 ) -> Wait {
     let digest = circuit_digest(state, &task.kind);
-    match places.find(demand, digest, 1, &Only::Any) {
+    match places.find(demand, digest, 1, &WorkerFilter::Any) {
         Fit::Never => match larger_worker(state, demand, workers) {
             Some((needed, largest)) => Wait::LargerWorker { needed, largest },
             None => able_worker(state, task, demand, workers),
@@ -298,7 +302,7 @@ fn able_worker(
 ) -> Wait {
     let joined = |view: &&WorkerView| !view.draining && !state.distrust(&view.id).is_quarantined();
     let joined = workers.iter().filter(joined);
-    let lacks: BTreeSet<Lack> = joined
+    let lacks: BTreeSet<UnmetRequirement> = joined
         .filter_map(|view| demand.obstacle(view, task))
         .collect();
     match lacks.is_empty() {
@@ -328,7 +332,7 @@ fn starts_in(
     now: Millis,
     wait: &Wait,
     places: &FreeWorkers<'_>,
-    ahead: Option<&Ahead>,
+    ahead: Option<&TasksAhead>,
 ) -> Option<Millis> {
     match wait {
         Wait::Nothing => return Some(0),

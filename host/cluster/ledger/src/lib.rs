@@ -23,7 +23,7 @@ mod level;
 pub mod limits;
 mod outage;
 mod outcome;
-mod place;
+mod placement;
 mod plan;
 mod plugin;
 mod problem;
@@ -41,14 +41,14 @@ pub use access::Role;
 pub use archive::ArchiveMark;
 pub use audit::{Act, AuditEntry};
 pub use aureole_receipts::Salt;
-pub use backlog::{Backlog, Depth};
+pub use backlog::{Backlog, QueueDepth};
 pub use bill::{BILL_LEVEL, BillKey, BillTotals, DAY_MS};
 pub use ceiling::Ceiling;
 pub use circuit::{CircuitFacts, CircuitRecord, CircuitState};
 pub use codec::{CommandError, StateError};
 pub use commands::{Acceptance, AttemptRef, Command, Completion, Expiry, Idempotency};
-pub use demand::{Lack, PluginBackends, has_second_worker, is_workers_refusal};
-pub use estimate::{Basis, Estimate, Measured, Need, Pace, speedup};
+pub use demand::{PluginBackends, UnmetRequirement, has_second_worker, is_workers_refusal};
+pub use estimate::{Basis, Estimate, Measured, MemoryNeed, ProvingSpeed, speedup};
 pub use explain::{Explanation, Position, Wait, admit, explain};
 pub use ids::{
     ArchiveId, CircuitId, Digest, IdError, KeyId, Millis, Signer, TaskId, WebhookId, WorkerId,
@@ -57,12 +57,12 @@ pub use key::KeyRecord;
 pub use level::LEVEL;
 pub use outage::Outage;
 pub use outcome::{LogLeaf, Outcome, Refusal};
-pub use place::{WorkerHealth, WorkerView};
+pub use placement::{WorkerHealth, WorkerView};
 pub use plan::{PlanOptions, plan, plan_with_parked};
 pub use plugin::{PluginFacts, PluginRecord, PluginState, Visibility, compare_versions};
 pub use problem::{Problem, codes};
 pub use published::{Revocation, VerifyingKeyName, VerifyingKeyVersion};
-pub use quota::{CORE_WINDOW_MS, Holdings, QuotaItem, Quotas, UnderWay, Usage};
+pub use quota::{CORE_WINDOW_MS, Holdings, PendingUploads, QuotaItem, Quotas, Usage};
 pub use settings::{Naming, PluginSettings, compare_defaults};
 pub use state::{CeremonyParams, State, Submitted};
 pub use steady::{Reading, SteadyClock};
@@ -71,7 +71,7 @@ pub use task::{
     TaskState, Timings,
 };
 pub use tenant::{Share, TenantId, TenantRecord};
-pub use trust::Distrust;
+pub use trust::TrustRecord;
 pub use webhook::{
     Delivery, DeliveryState, EventKind, EventSet, Failure, PendingEvent, Settlement, WebhookChange,
     WebhookRecord, WebhookStatus,

@@ -9,7 +9,7 @@
 //!   `limits::RESERVE_AFTER_MS` for room, one worker is reserved and takes nothing else until the
 //!   task fits. There is one reservation at a time, and it is replicated. So a large task is
 //!   delayed by running tasks and by earlier large tasks, never by a stream of small ones. Short tasks still
-//!   pass while the task waits for a long one: see `place.rs`.
+//!   pass while the task waits for a long one: see `placement.rs`.
 //! - The memory of an inspection or a preparation is known once a worker has made the circuit. If
 //!   that worker is too small, a larger one gets the next attempt. If no worker is larger, the task
 //!   fails.
@@ -29,7 +29,7 @@ use crate::limits::{
     EARLY_ATTEMPTS_MAX, LARGER_WORKER_WAIT_MS, PLAN_MAX, RESERVE_AFTER_MS, SPECULATION_FACTOR,
     STRAGGLER_FACTOR, WORKER_RETURN_MS,
 };
-use crate::place::{Fit, FreeWorkers, Only, Placed, larger_worker};
+use crate::placement::{Allocation, Fit, FreeWorkers, WorkerFilter, larger_worker};
 use crate::{
     AttemptRef, Command, Digest, Expiry, Lease, Millis, PluginBackends, Reservation, State, TaskId,
     TaskKind, TaskRecord, TaskState, WorkerView,
@@ -123,7 +123,7 @@ impl<'a> Round<'a> {
         if !may_start {
             return None;
         }
-        let choices = [Only::Worker(worker), Only::Any];
+        let choices = [WorkerFilter::Worker(worker), WorkerFilter::Any];
         let fits = choices.map(|only| self.places.find(&demand, digest, 1, &only));
         let placed = fits.into_iter().find_map(|fit| match fit {
             Fit::Now(placed) => Some(placed),
@@ -151,7 +151,10 @@ impl<'a> Round<'a> {
             }
             let demand = self.demand(task);
             let digest = circuit_digest(self.state, &task.kind);
-            match self.places.find(&demand, digest, queue.left(), &Only::Any) {
+            match self
+                .places
+                .find(&demand, digest, queue.left(), &WorkerFilter::Any)
+            {
                 Fit::Now(placed) => {
                     commands.extend(self.lease(task, &placed, false));
                     queue.take(self.state.charge_of(&task.kind));
@@ -237,7 +240,7 @@ impl<'a> Round<'a> {
                 continue;
             }
             let digest = circuit_digest(self.state, &task.kind);
-            let others = Only::Not(&first.worker);
+            let others = WorkerFilter::Not(&first.worker);
             let demand = self.demand(task);
             if let Fit::Now(placed) = self.places.find(&demand, digest, 1, &others) {
                 commands.extend(self.lease(task, &placed, true));
@@ -245,7 +248,12 @@ impl<'a> Round<'a> {
         }
     }
 
-    fn lease(&mut self, task: &TaskRecord, placed: &Placed, speculative: bool) -> Option<Command> {
+    fn lease(
+        &mut self,
+        task: &TaskRecord,
+        placed: &Allocation,
+        speculative: bool,
+    ) -> Option<Command> {
         self.places.take(placed);
         Some(Command::from(LeaseTask {
             task: task.id,

@@ -84,7 +84,7 @@ pub struct Holdings {
 /// Uploads are stored before a command mentions them. A quota that is only checked in `apply` could
 /// not keep a tenant from filling the disks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct UnderWay {
+pub struct PendingUploads {
     /// Tasks that the uploads will create.
     pub tasks: u64,
     /// Bytes of inputs.

@@ -21,8 +21,8 @@ use std::collections::BTreeMap;
 use aureole_receipts::Tree;
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::index::Held;
 use self::index::Index;
+pub(crate) use self::index::LeasedResources;
 pub(crate) use self::key_names::KeyNames;
 pub use self::listed::Submitted;
 pub(crate) use self::outbox::OutboxFacts;
@@ -33,14 +33,14 @@ pub(crate) use self::spares::{Spare, TenantSpares};
 use self::spares::{SpareFacts, SpareIndex};
 use self::spent::SpentKeys;
 pub(crate) use self::tenants::Names;
-use crate::audit::Trail;
+use crate::audit::AuditTrail;
 use crate::bill::Bills;
 use crate::commands::{LogBranch, OfferKey, SharedService};
 use crate::{
-    ArchiveMark, AttemptRef, CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest,
-    Distrust, KeyId, KeyRecord, Millis, Pace, PluginRecord, PluginSettings, Priority, Reservation,
-    Revocation, Signer, TaskId, TaskKind, TaskPhase, TaskRecord, TenantId, TenantRecord, Usage,
-    WebhookId, WebhookStatus, WorkerId,
+    ArchiveMark, AttemptRef, CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest, KeyId,
+    KeyRecord, Millis, PluginRecord, PluginSettings, Priority, ProvingSpeed, Reservation,
+    Revocation, Signer, TaskId, TaskKind, TaskPhase, TaskRecord, TenantId, TenantRecord,
+    TrustRecord, Usage, WebhookId, WebhookStatus, WorkerId,
 };
 
 /// The replicated data. Fields are only ever appended, each with a level and with its empty value
@@ -63,7 +63,7 @@ pub(crate) struct Facts {
     /// Where the newest lease started in the tenants' virtual time; never goes back.
     pub(crate) virtual_time: u64,
     /// How fast proofs are made here.
-    pub(crate) pace: Pace,
+    pub(crate) pace: ProvingSpeed,
     /// The task that a worker is reserved for, while the task is queued.
     pub(crate) reservation: Option<Reservation>,
     /// The newest time of any accepted command; never goes back.
@@ -77,7 +77,7 @@ pub(crate) struct Facts {
     /// The usage of each tenant.
     pub(crate) usage: BTreeMap<TenantId, Usage>,
     /// The newest administrative acts.
-    pub(crate) trail: Trail,
+    pub(crate) trail: AuditTrail,
     /// The log of accepted proofs.
     pub(crate) tree: Tree,
     /// Names of builds that verified proofs, by their digests.
@@ -87,7 +87,7 @@ pub(crate) struct Facts {
     /// Revoked keys. An entry is never removed or replaced.
     pub(crate) revocations: BTreeMap<Digest, Revocation>,
     /// The invalid proofs and quarantines of workers.
-    pub(crate) distrust: BTreeMap<WorkerId, Distrust>,
+    pub(crate) distrust: BTreeMap<WorkerId, TrustRecord>,
     /// Webhooks and their pending events.
     pub(crate) outbox: OutboxFacts,
     /// Idempotency keys of recently finished tasks that were dropped from the ledger.
@@ -297,7 +297,7 @@ impl State {
     }
 
     /// Returns the resources that a worker's leases use; `None` when it has no leases.
-    pub(crate) fn held_by(&self, worker: &WorkerId) -> Option<&Held> {
+    pub(crate) fn held_by(&self, worker: &WorkerId) -> Option<&LeasedResources> {
         self.index.held_by(worker)
     }
 
@@ -342,7 +342,7 @@ impl State {
     }
 
     /// Returns how fast proofs are made here.
-    pub const fn pace(&self) -> Pace {
+    pub const fn pace(&self) -> ProvingSpeed {
         self.facts.pace
     }
 
@@ -382,12 +382,12 @@ impl State {
     }
 
     /// Returns a worker's record of invalid proofs and quarantine.
-    pub fn distrust(&self, worker: &WorkerId) -> Distrust {
+    pub fn distrust(&self, worker: &WorkerId) -> TrustRecord {
         self.facts.distrust.get(worker).copied().unwrap_or_default()
     }
 
     /// Returns the workers with recorded invalid proofs, in the order of their names.
-    pub fn distrusted(&self) -> impl Iterator<Item = (&WorkerId, &Distrust)> {
+    pub fn distrusted(&self) -> impl Iterator<Item = (&WorkerId, &TrustRecord)> {
         self.facts.distrust.iter()
     }
 

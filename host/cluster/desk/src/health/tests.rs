@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use aureole_ledger::commands::MarkArchive;
-use aureole_ledger::{ArchiveId, ArchiveMark, Distrust};
+use aureole_ledger::{ArchiveId, ArchiveMark, TrustRecord};
 
 use super::*;
 use crate::single::SingleCoordinator;
@@ -121,7 +121,7 @@ fn workers_in_quarantine_or_about_to_leave_take_no_tasks() {
         backends: BTreeSet::new(),
         warm: BTreeSet::new(),
         draining,
-        distrust: Distrust {
+        distrust: TrustRecord {
             invalid_proofs: 3,
             quarantined_at,
         },

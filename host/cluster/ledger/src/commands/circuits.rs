@@ -7,8 +7,8 @@ use crate::state::Spare;
 use crate::task::new_task;
 use crate::{
     CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest, Measured, Millis, Outcome,
-    PluginRecord, PluginState, Problem, Refusal, State, TaskId, TaskKind, TaskState, TenantId,
-    UnderWay,
+    PendingUploads, PluginRecord, PluginState, Problem, Refusal, State, TaskId, TaskKind,
+    TaskState, TenantId,
 };
 
 /// Registers a circuit of a ready plugin and queues its preparation.
@@ -72,7 +72,7 @@ impl RegisterCircuit {
             });
         }
         state.check_fresh(task)?;
-        let none = UnderWay::default();
+        let none = PendingUploads::default();
         let forgotten = state.check_circuit_room(tenant, &circuit, params_bytes, &none, now)?;
         state.forget_circuits(tenant, &forgotten, now);
         state.insert_circuit(CircuitRecord {

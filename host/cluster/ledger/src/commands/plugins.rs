@@ -8,8 +8,8 @@ use crate::plugin::{is_name, is_version};
 use crate::task::new_task;
 use crate::{
     CircuitId, CircuitRecord, CircuitState, Completion, Digest, Measured, Millis, Outcome,
-    PluginFacts, PluginRecord, PluginSettings, PluginState, Problem, Refusal, Signer, State,
-    TaskId, TaskKind, TenantId, UnderWay, codes,
+    PendingUploads, PluginFacts, PluginRecord, PluginSettings, PluginState, Problem, Refusal,
+    Signer, State, TaskId, TaskKind, TenantId, codes,
 };
 
 /// Registers a component and queues its inspection. The bytes are in the depot.
@@ -50,7 +50,7 @@ impl RegisterPlugin {
         let held = known.as_ref().filter(|plugin| !is_left(plugin));
         let holders = held.map(|plugin| plugin.holders.clone());
         let mut holders = holders.unwrap_or_default();
-        let none = UnderWay::default();
+        let none = PendingUploads::default();
         let idle = state.check_plugin_room(tenant, &component, self.bytes, &none, self.now)?;
         let inspected = known.as_ref().is_some_and(|plugin| plugin.facts.is_some());
         match known.as_ref().map(|plugin| (plugin.task, &plugin.state)) {

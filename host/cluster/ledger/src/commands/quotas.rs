@@ -10,8 +10,8 @@ use crate::limits::{
 };
 use crate::quota::CORE_WINDOW_MS;
 use crate::{
-    CircuitId, Digest, Millis, PluginRecord, PluginState, QuotaItem, Refusal, State, TenantId,
-    UnderWay,
+    CircuitId, Digest, Millis, PendingUploads, PluginRecord, PluginState, QuotaItem, Refusal,
+    State, TenantId,
 };
 
 // === impl State ===
@@ -22,14 +22,14 @@ impl State {
         &self,
         tenant: &TenantId,
         input_bytes: u64,
-        under_way: &UnderWay,
+        pending: &PendingUploads,
         now: Millis,
     ) -> Result<(), Refusal> {
         within("live tasks", self.task_count() + 1, TASKS_MAX)?;
         let quotas = self.tenant(tenant).quotas;
         let (tasks, bytes) = self.live_of(tenant);
-        let tasks = tasks.saturating_add(under_way.tasks);
-        let bytes = bytes.saturating_add(under_way.input_bytes);
+        let tasks = tasks.saturating_add(pending.tasks);
+        let bytes = bytes.saturating_add(pending.input_bytes);
         let item =
             |item, limit: Option<u64>, used, asked| quota(tenant, item, limit, used, asked, 0);
         item(QuotaItem::LiveTasks, quotas.live_tasks, tasks, 1)?;
@@ -56,19 +56,19 @@ impl State {
         tenant: &TenantId,
         component: &Digest,
         bytes: u64,
-        under_way: &UnderWay,
+        pending: &PendingUploads,
         now: Millis,
     ) -> Result<Vec<Digest>, Refusal> {
         let known = self.plugin(component);
         let held = known.is_some_and(|plugin| plugin.holders.contains_key(tenant));
         let idle = match held {
             true => Vec::new(),
-            false => self.check_plugin_share(tenant, under_way)?,
+            false => self.check_plugin_share(tenant, pending)?,
         };
         // A retired plugin does not count until it is registered again.
         if !held || known.is_some_and(PluginRecord::is_retired) {
             let bytes = known.map_or(bytes, |plugin| plugin.bytes);
-            self.check_stored_quota(tenant, bytes, under_way)?;
+            self.check_stored_quota(tenant, bytes, pending)?;
         }
         if known.is_none() {
             let left = self.plugin_count().saturating_sub(idle.len() as u64);
@@ -76,7 +76,7 @@ impl State {
             within("bytes of a component", bytes, COMPONENT_BYTES_MAX)?;
         }
         if known.is_none_or(PluginRecord::is_inspected_anew) {
-            self.check_task_room(tenant, 0, under_way, now)?;
+            self.check_task_room(tenant, 0, pending, now)?;
         }
         Ok(idle)
     }
@@ -89,10 +89,10 @@ impl State {
     pub fn check_plugin_share(
         &self,
         tenant: &TenantId,
-        under_way: &UnderWay,
+        pending: &PendingUploads,
     ) -> Result<Vec<Digest>, Refusal> {
         let used = self.held(tenant).count() as u64;
-        let used = used.saturating_add(under_way.plugins);
+        let used = used.saturating_add(pending.plugins);
         if used < PLUGINS_OF_TENANT_MAX {
             return Ok(Vec::new());
         }
@@ -120,14 +120,14 @@ impl State {
         tenant: &TenantId,
         circuit: &CircuitId,
         params_bytes: u64,
-        under_way: &UnderWay,
+        pending: &PendingUploads,
         now: Millis,
     ) -> Result<Vec<CircuitId>, Refusal> {
         let forgotten = match self.circuit(circuit) {
             Some(_) => Vec::new(),
-            None => self.check_circuit_share(tenant, params_bytes, under_way, now)?,
+            None => self.check_circuit_share(tenant, params_bytes, pending, now)?,
         };
-        self.check_task_room(tenant, 0, under_way, now)?;
+        self.check_task_room(tenant, 0, pending, now)?;
         Ok(forgotten)
     }
 
@@ -146,13 +146,13 @@ impl State {
         &self,
         tenant: &TenantId,
         bytes: u64,
-        under_way: &UnderWay,
+        pending: &PendingUploads,
     ) -> Result<(), Refusal> {
         let Some(limit) = self.tenant(tenant).quotas.stored_bytes else {
             return Ok(());
         };
         let used = self.stored_bytes_of(tenant);
-        let used = used.saturating_add(under_way.component_bytes);
+        let used = used.saturating_add(pending.component_bytes);
         quota(tenant, QuotaItem::StoredBytes, Some(limit), used, bytes, 0)
     }
 }

@@ -20,8 +20,8 @@ use crate::limits::{
 };
 use crate::state::{Spare, TenantSpares};
 use crate::{
-    CircuitId, CircuitRecord, CircuitState, Digest, Millis, Outcome, QuotaItem, Refusal, State,
-    TenantId, UnderWay,
+    CircuitId, CircuitRecord, CircuitState, Digest, Millis, Outcome, PendingUploads, QuotaItem,
+    Refusal, State, TenantId,
 };
 
 /// Records the size of the blobs that a circuit's preparation stored, and makes room for them.
@@ -109,12 +109,12 @@ impl State {
         &self,
         tenant: &TenantId,
         params_bytes: u64,
-        under_way: &UnderWay,
+        pending: &PendingUploads,
         now: Millis,
     ) -> Result<Vec<CircuitId>, Refusal> {
-        let bytes = under_way.params_bytes.saturating_add(params_bytes);
+        let bytes = pending.params_bytes.saturating_add(params_bytes);
         let more = Load {
-            circuits: under_way.circuits.saturating_add(1),
+            circuits: pending.circuits.saturating_add(1),
             params_bytes: bytes,
             bytes,
         };
@@ -157,7 +157,7 @@ impl State {
         };
         check(left, 0)?;
         // Other requests have passed this check, and will add to the debt.
-        let promised = forgetting_ms(under_way.params_bytes);
+        let promised = forgetting_ms(pending.params_bytes);
         let debt_ms = self.debt_ms(tenant, now).saturating_add(promised);
         if debt_ms > FORGET_AHEAD_MS {
             check(self.load(tenant, more), debt_ms - FORGET_AHEAD_MS)?;

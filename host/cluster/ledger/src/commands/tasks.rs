@@ -7,9 +7,9 @@ use super::charges::Charge;
 use crate::limits::SPENT_KEY_KEPT_MS;
 use crate::task::new_task;
 use crate::{
-    CircuitId, CircuitRecord, CircuitState, Digest, Millis, Outcome, Priority, Problem, Refusal,
-    Reservation, State, TaskId, TaskKind, TaskPhase, TaskRecord, TaskState, TenantId, UnderWay,
-    WorkerId, codes,
+    CircuitId, CircuitRecord, CircuitState, Digest, Millis, Outcome, PendingUploads, Priority,
+    Problem, Refusal, Reservation, State, TaskId, TaskKind, TaskPhase, TaskRecord, TaskState,
+    TenantId, WorkerId, codes,
 };
 
 /// Queues a proof. The sealed input is in the depot.
@@ -81,7 +81,7 @@ impl SubmitTask {
         if let Some(answer) = self.earlier(state) {
             return answer;
         }
-        let none = UnderWay::default();
+        let none = PendingUploads::default();
         state.check_submission(&self.tenant, &self.circuit, self.input_bytes, &none, now)?;
         state.check_fresh(task)?;
         state.insert_task(TaskRecord {
@@ -208,7 +208,7 @@ impl State {
         tenant: &TenantId,
         circuit: &CircuitId,
         input_bytes: u64,
-        under_way: &UnderWay,
+        pending: &PendingUploads,
         now: Millis,
     ) -> Result<(), Refusal> {
         self.check_active(tenant)?;
@@ -231,7 +231,7 @@ impl State {
             CircuitState::Ready(facts) => self.check_unrevoked(&facts.key_digest)?,
             CircuitState::Preparing => {}
         }
-        self.check_task_room(tenant, input_bytes, under_way, now)
+        self.check_task_room(tenant, input_bytes, pending, now)
     }
 
     /// Returns the task that was submitted with a tenant's idempotency key. The task itself may be

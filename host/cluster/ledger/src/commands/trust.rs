@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::Step;
 use super::tenants::check_actor;
 use crate::limits::{DISTRUSTED_MAX, INVALID_PROOFS_MAX};
-use crate::{Act, Distrust, Millis, Outcome, Refusal, State, TenantId, WorkerId};
+use crate::{Act, Millis, Outcome, Refusal, State, TenantId, TrustRecord, WorkerId};
 
 /// Lifts a worker's quarantine, and forgets its invalid proofs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,7 +26,7 @@ pub struct TrustWorker {
 impl TrustWorker {
     pub(super) fn apply(&self, state: &mut State) -> Step {
         check_actor(&self.actor)?;
-        if state.distrust(&self.worker) != Distrust::default() {
+        if state.distrust(&self.worker) != TrustRecord::default() {
             let act = Act::WorkerTrusted {
                 worker: self.worker.clone(),
             };

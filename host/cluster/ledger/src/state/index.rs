@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::depths::Depths;
-use super::listed::Listed;
+use super::listed::TaskListIndex;
 use super::queue::{Lane, QueueKey, TenantQueue};
 use crate::{
     AttemptRef, CircuitId, CircuitRecord, Completion, Digest, Lease, Millis, TaskId, TaskRecord,
@@ -17,7 +17,7 @@ use crate::{
 
 /// The resources that a worker's leases use.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Held {
+pub(crate) struct LeasedResources {
     pub(crate) attempts: BTreeSet<AttemptRef>,
     pub(crate) threads: u64,
     pub(crate) memory_bytes: u64,
@@ -40,7 +40,7 @@ pub(super) struct Index {
     /// Leased, by the lease's deadline.
     expiries: BTreeSet<(Millis, AttemptRef)>,
     /// Leased, by holder. Empty ones are removed.
-    held: BTreeMap<WorkerId, Held>,
+    held: BTreeMap<WorkerId, LeasedResources>,
     /// Attempts that run, by tenant. Zeros are removed.
     running: BTreeMap<TenantId, u64>,
     running_tasks: u64,
@@ -51,7 +51,7 @@ pub(super) struct Index {
     /// Tasks with one lease and a deadline, by deadline. They may get a second attempt.
     lonely: BTreeSet<(Millis, TaskId)>,
     /// All, by tenant, phase and submission.
-    listed: Listed,
+    listed: TaskListIndex,
     /// Finished, by end.
     finished: BTreeSet<(Millis, TaskId)>,
     /// The task of each accepted proof, by the proof's digest, while the task is in the ledger.
@@ -249,7 +249,7 @@ impl Index {
         self.live.get(tenant).copied().unwrap_or_default()
     }
 
-    pub(super) fn held_by(&self, worker: &WorkerId) -> Option<&Held> {
+    pub(super) fn held_by(&self, worker: &WorkerId) -> Option<&LeasedResources> {
         self.held.get(worker)
     }
 
@@ -299,7 +299,7 @@ impl Index {
         self.proofs.get(digest).copied()
     }
 
-    pub(super) const fn listed(&self) -> &Listed {
+    pub(super) const fn listed(&self) -> &TaskListIndex {
         &self.listed
     }
 

@@ -11,18 +11,18 @@ pub type Submitted = (Millis, TaskId);
 
 /// The tasks. Empty sets are removed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Listed(BTreeMap<TenantId, BTreeMap<TaskPhase, BTreeSet<Submitted>>>);
+pub(super) struct TaskListIndex(BTreeMap<TenantId, BTreeMap<TaskPhase, BTreeSet<Submitted>>>);
 
 /// Several sets as one list.
-struct Merged<'a> {
+struct MergedTasks<'a> {
     /// The rest of each set, keyed by the set's next task.
     heads: BTreeMap<Submitted, Range<'a, Submitted>>,
     oldest_first: bool,
 }
 
-// === impl Listed ===
+// === impl TaskListIndex ===
 
-impl Listed {
+impl TaskListIndex {
     pub(super) fn insert(&mut self, task: &TaskRecord) {
         if !self.0.contains_key(&task.tenant) {
             self.0.insert(task.tenant.clone(), BTreeMap::new());
@@ -57,7 +57,7 @@ impl Listed {
         (from, to): (Submitted, Submitted),
         oldest_first: bool,
     ) -> impl Iterator<Item = TaskId> {
-        let mut merged = Merged {
+        let mut merged = MergedTasks {
             heads: BTreeMap::new(),
             oldest_first,
         };
@@ -71,9 +71,9 @@ impl Listed {
     }
 }
 
-// === impl Merged ===
+// === impl MergedTasks ===
 
-impl<'a> Merged<'a> {
+impl<'a> MergedTasks<'a> {
     fn push(&mut self, mut tasks: Range<'a, Submitted>) {
         let first = match self.oldest_first {
             true => tasks.next(),
@@ -85,7 +85,7 @@ impl<'a> Merged<'a> {
     }
 }
 
-impl Iterator for Merged<'_> {
+impl Iterator for MergedTasks<'_> {
     type Item = TaskId;
 
     fn next(&mut self) -> Option<TaskId> {

@@ -23,7 +23,7 @@ pub(crate) struct OutboxFacts {
 
 /// The deliveries of one subscription, sorted for queries.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Lane {
+struct WebhookDeliveries {
     /// Pending, the oldest first.
     pending: BTreeSet<(Millis, TaskId)>,
     /// Settled, by their end.
@@ -33,7 +33,7 @@ struct Lane {
 /// The indexes of webhooks and deliveries.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct OutboxIndex {
-    lanes: BTreeMap<WebhookId, Lane>,
+    lanes: BTreeMap<WebhookId, WebhookDeliveries>,
     pending: u64,
     /// The number of events queued since this index was built. It is used only to detect changes.
     queued: u64,

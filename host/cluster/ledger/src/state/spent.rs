@@ -13,37 +13,37 @@ use crate::{Digest, Idempotency, Millis, TaskId, TenantId};
 
 /// The first half of a digest. These digests are made with a secret, so an attacker cannot search
 /// for two with equal halves.
-type Half = [u8; 16];
+type TruncatedDigest = [u8; 16];
 
 /// Keys by tenant. Only tenants with keys have an entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SpentKeys(BTreeMap<TenantId, Shared<OfTenant>>);
+pub(crate) struct SpentKeys(BTreeMap<TenantId, Shared<TenantKeys>>);
 
 /// The keys of one tenant. `order` is not serialized.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(from = "BTreeMap<Half, Spent>")]
-struct OfTenant {
-    keys: BTreeMap<Half, Spent>,
+#[serde(from = "BTreeMap<TruncatedDigest, SpentKey>")]
+struct TenantKeys {
+    keys: BTreeMap<TruncatedDigest, SpentKey>,
     /// The same keys, by the time at which they expire.
-    order: BTreeSet<(Millis, Half)>,
+    order: BTreeSet<(Millis, TruncatedDigest)>,
 }
 
 /// The submission that used a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Spent {
-    request: Half,
+struct SpentKey {
+    request: TruncatedDigest,
     task: TaskId,
     /// When the key expires and may be used again.
     until: Millis,
 }
 
 /// The limits on the number of keys.
-struct Room {
+struct KeyLimits {
     of_tenant: usize,
     in_all: usize,
 }
 
-const ROOM: Room = Room {
+const ROOM: KeyLimits = KeyLimits {
     of_tenant: SPENT_KEYS_OF_TENANT_MAX,
     in_all: SPENT_KEYS_MAX,
 };
@@ -72,7 +72,7 @@ impl SpentKeys {
         task: TaskId,
         until: Millis,
     ) {
-        let spent = Spent {
+        let spent = SpentKey {
             request: half(&idempotency.request),
             task,
             until,
@@ -86,7 +86,7 @@ impl SpentKeys {
         self.make_room(now, &ROOM);
     }
 
-    fn make_room(&mut self, now: Millis, room: &Room) {
+    fn make_room(&mut self, now: Millis, room: &KeyLimits) {
         self.0.retain(|_, keys| {
             // Check before `to_mut`, which clones the keys if a snapshot shares them.
             while keys.oldest().is_some_and(|until| until <= now) || keys.len() > room.of_tenant {
@@ -104,9 +104,9 @@ impl SpentKeys {
     }
 }
 
-// === impl OfTenant ===
+// === impl TenantKeys ===
 
-impl OfTenant {
+impl TenantKeys {
     fn len(&self) -> usize {
         self.keys.len()
     }
@@ -115,7 +115,7 @@ impl OfTenant {
         self.order.first().map(|(until, _)| *until)
     }
 
-    fn insert(&mut self, key: Half, spent: Spent) {
+    fn insert(&mut self, key: TruncatedDigest, spent: SpentKey) {
         if let Some(before) = self.keys.insert(key, spent) {
             self.order.remove(&(before.until, key));
         }
@@ -129,8 +129,8 @@ impl OfTenant {
     }
 }
 
-impl From<BTreeMap<Half, Spent>> for OfTenant {
-    fn from(keys: BTreeMap<Half, Spent>) -> Self {
+impl From<BTreeMap<TruncatedDigest, SpentKey>> for TenantKeys {
+    fn from(keys: BTreeMap<TruncatedDigest, SpentKey>) -> Self {
         let order = keys.iter().map(|(key, spent)| (spent.until, *key));
         Self {
             order: order.collect(),
@@ -139,13 +139,13 @@ impl From<BTreeMap<Half, Spent>> for OfTenant {
     }
 }
 
-impl Serialize for OfTenant {
+impl Serialize for TenantKeys {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.keys.serialize(serializer)
     }
 }
 
-fn half(digest: &Digest) -> Half {
+fn half(digest: &Digest) -> TruncatedDigest {
     let half = digest.as_bytes().first_chunk();
     half.copied().unwrap_or_default()
 }
@@ -158,7 +158,7 @@ mod tests {
 
     use super::*;
 
-    const SMALL: Room = Room {
+    const SMALL: KeyLimits = KeyLimits {
         of_tenant: 4,
         in_all: 6,
     };

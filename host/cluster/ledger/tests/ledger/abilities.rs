@@ -3,8 +3,8 @@
 use aureole_ledger::commands::OutgrowWorker;
 use aureole_ledger::limits::{CEREMONY_WAIT_MS, REFUSED_PROOF_WAIT_MS};
 use aureole_ledger::{
-    Command, Lack, PluginBackends, Problem, Wait, WorkerView, codes, explain, is_workers_refusal,
-    plan,
+    Command, PluginBackends, Problem, UnmetRequirement, Wait, WorkerView, codes, explain,
+    is_workers_refusal, plan,
 };
 
 use crate::kit::{Leased, Ledger, OPTIONS, UNKNOWN, digest, task_id, view, worker};
@@ -92,8 +92,8 @@ fn an_explanation_names_what_the_workers_lack() {
     let told = explain(&ledger.state, ledger.now, &task_id(1), &workers, &backends);
     let (needed, largest) = (10, 9);
     let lacks = [
-        Lack::Backend("halo2-kzg".to_owned()),
-        Lack::K { needed, largest },
+        UnmetRequirement::Backend("halo2-kzg".to_owned()),
+        UnmetRequirement::K { needed, largest },
     ];
     let lacks = lacks.into();
     assert_eq!(told.unwrap().wait, Wait::AbleWorker { lacks });
@@ -157,7 +157,10 @@ fn a_proof_that_the_only_worker_refuses_waits_and_is_tried_later() {
     refuse(&mut ledger, "a", codes::CEREMONY_MISSING);
     assert_eq!(placed(&ledger, &only, &UNKNOWN), []);
     let told = explain(&ledger.state, ledger.now, &task_id(1), &only, &UNKNOWN);
-    let lacks = [Lack::Refusal(codes::CEREMONY_MISSING.to_owned())].into();
+    let lacks = [UnmetRequirement::Refusal(
+        codes::CEREMONY_MISSING.to_owned(),
+    )]
+    .into();
     assert_eq!(told.unwrap().wait, Wait::AbleWorker { lacks });
     let two = [full("a"), full("b")];
     assert_eq!(placed(&ledger, &two, &UNKNOWN), [(1, "b".into())]);

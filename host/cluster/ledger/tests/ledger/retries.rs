@@ -3,7 +3,8 @@
 use aureole_ledger::commands::{ExpireLease, LoseLease, RaiseLevel};
 use aureole_ledger::limits::{ATTEMPTS_MAX, BACKOFF_MAX_MS};
 use aureole_ledger::{
-    Command, Expiry, LEVEL, Lack, State, TaskPhase, Wait, WorkerHealth, WorkerView, codes, explain,
+    Command, Expiry, LEVEL, State, TaskPhase, UnmetRequirement, Wait, WorkerHealth, WorkerView,
+    codes, explain,
 };
 
 use crate::kit::{Leased, Ledger, UNKNOWN, task_id, view};
@@ -60,7 +61,7 @@ fn a_worker_that_is_set_aside_gets_nothing_and_one_on_trial_gets_one_new_task() 
     let aside = [with_health(WorkerHealth::SetAside, "sick")];
     assert_eq!(ledger.plan_on(&aside), []);
     let told = explain(&ledger.state, ledger.now, &task_id(1), &aside, &UNKNOWN);
-    let lacks = [Lack::Health].into();
+    let lacks = [UnmetRequirement::Health].into();
     assert_eq!(told.unwrap().wait, Wait::AbleWorker { lacks });
     let workers = [
         view("well", 4, 8, 0),

@@ -6,8 +6,8 @@ use aureole_ledger::commands::{
 };
 use aureole_ledger::limits::{CIRCUITS_OF_TENANT_MAX, PLUGINS_OF_TENANT_MAX, QUOTAS_DEFAULT};
 use aureole_ledger::{
-    CircuitId, Command, Digest, Outcome, PluginState, Problem, QuotaItem, Quotas, Refusal, State,
-    TenantId, UnderWay, Visibility,
+    CircuitId, Command, Digest, Outcome, PendingUploads, PluginState, Problem, QuotaItem, Quotas,
+    Refusal, State, TenantId, Visibility,
 };
 
 use crate::kit::{Ledger, digest, idempotency, inspected, task_id, wide_id, worker};
@@ -284,33 +284,33 @@ fn what_is_under_way_takes_room_before_it_is_here() {
     });
     let _ = ledger.apply(&limited);
     let (state, now) = (&ledger.state, ledger.now);
-    let none = UnderWay::default();
-    let input = |under_way| state.check_submission(&tenant, &known, 400, &under_way, now);
-    let component = |under_way| {
-        let room = state.check_plugin_room(&tenant, &digest("one"), 1000, &under_way, now);
+    let none = PendingUploads::default();
+    let input = |pending| state.check_submission(&tenant, &known, 400, &pending, now);
+    let component = |pending| {
+        let room = state.check_plugin_room(&tenant, &digest("one"), 1000, &pending, now);
         room.map(drop)
     };
     let circuit = CircuitId::of(&digest("one"), &digest("params"));
-    let params = |under_way| {
-        let room = state.check_circuit_room(&tenant, &circuit, 10, &under_way, now);
+    let params = |pending| {
+        let room = state.check_circuit_room(&tenant, &circuit, 10, &pending, now);
         room.map(drop)
     };
     assert_eq!(
         (input(none), component(none), params(none)),
         (Ok(()), Ok(()), Ok(()))
     );
-    let tasks = UnderWay { tasks: 3, ..none };
+    let tasks = PendingUploads { tasks: 3, ..none };
     for refused in [input(tasks), component(tasks), params(tasks)] {
         assert_eq!(quota(&refused.unwrap_err()), (QuotaItem::LiveTasks, 3, 3));
     }
-    let input_bytes = UnderWay {
+    let input_bytes = PendingUploads {
         input_bytes: 601,
         ..none
     };
     let refused = input(input_bytes).unwrap_err();
     assert_eq!(quota(&refused), (QuotaItem::QueuedBytes, 601, 1000));
     assert_eq!(component(input_bytes), Ok(()));
-    let component_bytes = UnderWay {
+    let component_bytes = PendingUploads {
         component_bytes: 501,
         ..none
     };
@@ -323,7 +323,7 @@ fn what_is_under_way_takes_room_before_it_is_here() {
             held.stored_bytes + 1500
         )
     );
-    let plugins = UnderWay {
+    let plugins = PendingUploads {
         plugins: PLUGINS_OF_TENANT_MAX,
         ..none
     };
@@ -331,7 +331,7 @@ fn what_is_under_way_takes_room_before_it_is_here() {
         quota(&component(plugins).unwrap_err()).0,
         QuotaItem::Plugins
     );
-    let circuits = UnderWay {
+    let circuits = PendingUploads {
         circuits: CIRCUITS_OF_TENANT_MAX,
         ..none
     };

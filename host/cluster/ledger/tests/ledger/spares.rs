@@ -9,8 +9,8 @@ use aureole_ledger::limits::{
     PLUGINS_OF_TENANT_MAX, SPARE_BYTES_MAX, SPARE_PARAMS_BYTES_MAX, USE_INTERVAL_MS,
 };
 use aureole_ledger::{
-    AttemptRef, CircuitId, Command, Completion, Digest, LEVEL, Outcome, QuotaItem, Refusal, State,
-    TaskId, TenantId, UnderWay, Visibility,
+    AttemptRef, CircuitId, Command, Completion, Digest, LEVEL, Outcome, PendingUploads, QuotaItem,
+    Refusal, State, TaskId, TenantId, Visibility,
 };
 
 use crate::kit::{LEASE_MS, Ledger, digest, facts, proved, task_id, worker};
@@ -209,14 +209,14 @@ fn a_flood_of_large_parameters_stores_a_bounded_amount_and_a_new_circuit_waits_s
     ledger.now += wait_ms;
 
     // Requests that are storing their parameters have taken the room.
-    let under_way = UnderWay {
+    let pending = PendingUploads {
         params_bytes: 8 * MIB,
-        ..UnderWay::default()
+        ..PendingUploads::default()
     };
     let (tenant, id) = (TenantId::default(), circuit(7_000));
     let room = ledger
         .state
-        .check_circuit_room(&tenant, &id, MIB, &under_way, ledger.now);
+        .check_circuit_room(&tenant, &id, MIB, &pending, ledger.now);
     assert_eq!(room.unwrap_err().code(), "quota.circuits");
 
     let command = weighed(&ledger, 7_000, MIB);

@@ -234,11 +234,11 @@ fn blobs(sheet: &mut Sheet, upkeep: Upkeep) -> SheetResult {
 
 fn queue(sheet: &mut Sheet, leader: &LeaderFacts) -> SheetResult {
     let depths = &leader.backlog.depths;
-    let labels = |row: &aureole_ledger::Depth| (row.tenant.to_string(), row.priority.level());
+    let labels = |row: &aureole_ledger::QueueDepth| (row.tenant.to_string(), row.priority.level());
     let tasks = top(depths.iter().map(|row| (labels(row), row.tasks)), |a, b| {
         a + b
     });
-    let age = |row: &aureole_ledger::Depth| leader.now.saturating_sub(row.oldest_at);
+    let age = |row: &aureole_ledger::QueueDepth| leader.now.saturating_sub(row.oldest_at);
     let ages = top(depths.iter().map(|row| (labels(row), age(row))), u64::max);
     sheet.family(
         Gauge,

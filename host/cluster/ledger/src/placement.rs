@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::demand::Demand;
 use crate::limits::THREADS_MAX;
-use crate::{AttemptRef, Digest, Lease, Need, State, WorkerId};
+use crate::{AttemptRef, Digest, Lease, MemoryNeed, State, WorkerId};
 
 /// A worker as the leader sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -91,7 +91,7 @@ struct Rank<'a> {
 
 /// The chosen worker and resources for a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Placed {
+pub(crate) struct Allocation {
     pub(crate) worker: WorkerId,
     pub(crate) threads: u32,
     pub(crate) memory_bytes: u64,
@@ -101,7 +101,7 @@ pub(crate) struct Placed {
 
 /// The workers that may be chosen.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Only<'a> {
+pub(crate) enum WorkerFilter<'a> {
     /// Any unreserved worker.
     Any,
     /// Any unreserved worker except this one.
@@ -114,7 +114,7 @@ pub(crate) enum Only<'a> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Fit {
     /// The task fits now.
-    Now(Placed),
+    Now(Allocation),
     /// Every worker that may run the task is full now.
     Later,
     /// No worker may run the task.
@@ -171,9 +171,9 @@ impl WorkerView {
     }
 }
 
-// === impl Only ===
+// === impl WorkerFilter ===
 
-impl Only<'_> {
+impl WorkerFilter<'_> {
     fn allows(&self, worker: &WorkerId) -> bool {
         match self {
             Self::Any => true,
@@ -282,7 +282,7 @@ impl<'a> FreeWorkers<'a> {
         demand: &Demand<'_>,
         circuit: Option<&Digest>,
         waiting: u64,
-        only: &Only<'_>,
+        only: &WorkerFilter<'_>,
     ) -> Fit {
         let need = demand.memory;
         let able =
@@ -297,7 +297,7 @@ impl<'a> FreeWorkers<'a> {
         let fits = |place: &FreeWorker<'_>| {
             let is_offered = !place.reserved
                 || (place.waits_long && !demand.is_long)
-                || matches!(only, Only::Worker(_));
+                || matches!(only, WorkerFilter::Worker(_));
             is_offered
                 && able(&place)
                 && place.has_room(need)
@@ -316,7 +316,7 @@ impl<'a> FreeWorkers<'a> {
                 .unwrap_or(first)
         });
         match best {
-            Some((index, place)) => Fit::Now(Placed {
+            Some((index, place)) => Fit::Now(Allocation {
                 worker: place.view.id.clone(),
                 threads: self.threads(place, waiting),
                 memory_bytes: need.on(place.view.memory_bytes).unwrap_or(0),
@@ -341,7 +341,7 @@ impl<'a> FreeWorkers<'a> {
     }
 
     /// Subtracts a placed task's resources from its worker's free capacity.
-    pub(crate) fn take(&mut self, placed: &Placed) {
+    pub(crate) fn take(&mut self, placed: &Allocation) {
         self.change(placed.index, |place| {
             place.slots = place.slots.saturating_sub(1);
             place.cores = place.cores.saturating_sub(placed.threads.into());
@@ -437,7 +437,7 @@ impl<'a> FreeWorker<'a> {
             && (all == 0 || bytes.saturating_add(needed) <= all)
     }
 
-    fn has_room(&self, need: Need) -> bool {
+    fn has_room(&self, need: MemoryNeed) -> bool {
         let silent = self.view.memory_bytes == 0;
         need.on(self.view.memory_bytes)
             .is_some_and(|bytes| silent || bytes <= self.memory_bytes)
