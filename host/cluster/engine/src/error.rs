@@ -35,7 +35,7 @@ pub enum Error {
         /// The operation that was running.
         during: &'static str,
         /// The process's exit status and last error line.
-        seen: Seen,
+        seen: ExitReport,
     },
     /// The child process ran out of the memory it may use.
     #[error(
@@ -157,7 +157,7 @@ pub enum Error {
 
 /// How a child process ended.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Seen {
+pub struct ExitReport {
     /// Its exit code, if it exited.
     pub code: Option<i32>,
     /// The signal that ended it, if one did.
@@ -266,9 +266,9 @@ impl Error {
     }
 }
 
-// === impl Seen ===
+// === impl ExitReport ===
 
-impl Seen {
+impl ExitReport {
     /// From an exit status and the end of standard error.
     pub(crate) fn new(status: Option<std::process::ExitStatus>, stderr: &[u8]) -> Self {
         use std::os::unix::process::ExitStatusExt;
@@ -299,7 +299,7 @@ impl Seen {
     }
 }
 
-impl fmt::Display for Seen {
+impl fmt::Display for ExitReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.code, self.signal) {
             (Some(code), _) => write!(f, "exit code {code}")?,

@@ -62,14 +62,14 @@ pub(crate) struct SharedFile {
 
 /// Consecutive pieces in shared memory, given by their lengths in bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Loan {
+pub(crate) struct SharedMemorySlices {
     pub(crate) place: SharedFile,
     pub(crate) pieces: Vec<u64>,
 }
 
 /// The owner's handle to shared memory.
 #[derive(Debug)]
-pub(crate) struct Memory {
+pub(crate) struct SharedMemory {
     /// `None` after the memory was cleared.
     file: Mutex<Option<File>>,
     place: SharedFile,
@@ -78,13 +78,13 @@ pub(crate) struct Memory {
 /// Allocates pages in advance for the following writes, on a separate thread, until it is dropped.
 /// So an early end of the call also stops the allocation.
 #[derive(Debug)]
-pub(crate) struct Reserving {
+pub(crate) struct Preallocation {
     is_over: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
 
 /// Private bytes received from another process.
-pub(crate) enum Received {
+pub(crate) enum ReceivedBytes {
     /// A copy in this process, overwritten on drop.
     Own(Vec<u8>),
     /// A mapping of the shared memory, which can no longer change.
@@ -92,9 +92,9 @@ pub(crate) enum Received {
     Mapped(mapped::Mapped),
 }
 
-// === impl Memory ===
+// === impl SharedMemory ===
 
-impl Memory {
+impl SharedMemory {
     /// Creates shared memory for one message. Pages are allocated only when they are written.
     #[cfg(target_os = "linux")]
     pub(crate) fn new() -> io::Result<Self> {
@@ -184,9 +184,9 @@ impl SharedFile {
     }
 }
 
-// === impl Reserving ===
+// === impl Preallocation ===
 
-impl Reserving {
+impl Preallocation {
     /// Starts to allocate pages for the first `bytes` bytes of the file.
     pub(crate) fn new(place: SharedFile, bytes: u64) -> Self {
         let is_over = Arc::<AtomicBool>::default();
@@ -204,7 +204,7 @@ impl Reserving {
     }
 }
 
-impl Drop for Reserving {
+impl Drop for Preallocation {
     fn drop(&mut self) {
         self.is_over.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
@@ -214,9 +214,9 @@ impl Drop for Reserving {
     }
 }
 
-// === impl Loan ===
+// === impl SharedMemorySlices ===
 
-impl Loan {
+impl SharedMemorySlices {
     /// Total bytes of all pieces. The sum saturates, because the lengths come from a sandbox.
     pub(crate) fn bytes(&self) -> u64 {
         let pieces = self.pieces.iter().copied();
@@ -225,7 +225,7 @@ impl Loan {
 
     /// Returns the first piece, mapped in place if the file can be sealed, and copies of the
     /// others.
-    pub(crate) fn read(&self) -> io::Result<(Received, Blobs)> {
+    pub(crate) fn read(&self) -> io::Result<(ReceivedBytes, Blobs)> {
         if self.bytes() > MESSAGE_BYTES_MAX {
             return Err(io::ErrorKind::InvalidInput.into());
         }
@@ -234,7 +234,7 @@ impl Loan {
         };
         // Sealing requires write access; nothing is written.
         let file = self.place.open(File::options().read(true).write(true))?;
-        let values = Received::new(&file, *first)?;
+        let values = ReceivedBytes::new(&file, *first)?;
         let (mut from, mut copies) = (*first, Blobs::new());
         for length in others {
             copies.push(copy(&file, from, *length)?);
@@ -260,9 +260,9 @@ fn copy(mut file: &File, from: u64, length: u64) -> io::Result<Vec<u8>> {
     Ok(piece)
 }
 
-// === impl Received ===
+// === impl ReceivedBytes ===
 
-impl Received {
+impl ReceivedBytes {
     /// The first bytes of a file.
     fn new(file: &File, length: u64) -> io::Result<Self> {
         #[cfg(target_os = "linux")]
@@ -277,7 +277,7 @@ impl Received {
     }
 }
 
-impl AsRef<[u8]> for Received {
+impl AsRef<[u8]> for ReceivedBytes {
     fn as_ref(&self) -> &[u8] {
         match self {
             Self::Own(bytes) => bytes,
@@ -287,19 +287,19 @@ impl AsRef<[u8]> for Received {
     }
 }
 
-impl Default for Received {
+impl Default for ReceivedBytes {
     fn default() -> Self {
         Self::Own(Vec::new())
     }
 }
 
-impl From<Vec<u8>> for Received {
+impl From<Vec<u8>> for ReceivedBytes {
     fn from(bytes: Vec<u8>) -> Self {
         Self::Own(bytes)
     }
 }
 
-impl Drop for Received {
+impl Drop for ReceivedBytes {
     fn drop(&mut self) {
         match self {
             // Wipe as slices: a `Vec` is overwritten byte by byte, which takes four times as long.
@@ -322,13 +322,13 @@ mod tests {
     use super::*;
 
     /// Writes pieces to shared memory, as a sandbox does for a prover.
-    fn lent(memory: &Memory, pieces: &[&[u8]]) -> Loan {
+    fn lent(memory: &SharedMemory, pieces: &[&[u8]]) -> SharedMemorySlices {
         memory.place().write(0, pieces).unwrap();
         loan(memory, pieces.iter().map(|piece| piece.len() as u64))
     }
 
-    fn loan(memory: &Memory, pieces: impl IntoIterator<Item = u64>) -> Loan {
-        Loan {
+    fn loan(memory: &SharedMemory, pieces: impl IntoIterator<Item = u64>) -> SharedMemorySlices {
+        SharedMemorySlices {
             place: memory.place(),
             pieces: pieces.into_iter().collect(),
         }
@@ -336,12 +336,12 @@ mod tests {
 
     #[test]
     fn what_one_writes_another_reads_in_the_same_pieces() {
-        let memory = Memory::new().unwrap();
+        let memory = SharedMemory::new().unwrap();
         let loan = lent(&memory, &[b"values", b"", b"rest"]);
         // Read twice: a witness that fails its check is read again for the diagnosis.
         for _ in 0..2 {
             let (values, others) = loan.read().unwrap();
-            assert!(matches!(values, Received::Mapped(_)));
+            assert!(matches!(values, ReceivedBytes::Mapped(_)));
             assert_eq!(values.as_ref(), b"values");
             assert_eq!(others, [Vec::new(), b"rest".to_vec()]);
         }
@@ -349,16 +349,16 @@ mod tests {
 
     #[test]
     fn no_more_pages_are_taken_for_a_call_that_has_ended() {
-        let memory = Memory::new().unwrap();
+        let memory = SharedMemory::new().unwrap();
         let kept = memory.place().open(File::options().read(true)).unwrap();
         let pages = || kept.metadata().unwrap().blocks();
-        let reserving = Reserving::new(memory.place(), MESSAGE_BYTES_MAX);
-        let thread = reserving.thread.as_ref().unwrap();
+        let preallocation = Preallocation::new(memory.place(), MESSAGE_BYTES_MAX);
+        let thread = preallocation.thread.as_ref().unwrap();
         while pages() == 0 && !thread.is_finished() {
             thread::yield_now();
         }
         assert!(pages() > 0);
-        drop(reserving);
+        drop(preallocation);
         memory.clear();
         assert_eq!(pages(), 0);
     }
@@ -366,22 +366,22 @@ mod tests {
     #[test]
     fn pages_that_were_reserved_count_once_they_are_written() {
         let is_over = AtomicBool::new(false);
-        let memory = Memory::new().unwrap();
+        let memory = SharedMemory::new().unwrap();
         memory.place().reserve(1 << 20, &is_over).unwrap();
         let (unwritten, _) = loan(&memory, [6]).read().unwrap();
-        assert!(matches!(unwritten, Received::Own(_)));
+        assert!(matches!(unwritten, ReceivedBytes::Own(_)));
         assert_eq!(unwritten.as_ref(), [0; 6]);
 
-        let memory = Memory::new().unwrap();
+        let memory = SharedMemory::new().unwrap();
         memory.place().reserve(1 << 20, &is_over).unwrap();
         let (values, _) = lent(&memory, &[b"values"]).read().unwrap();
-        assert!(matches!(values, Received::Mapped(_)));
+        assert!(matches!(values, ReceivedBytes::Mapped(_)));
         assert_eq!(values.as_ref(), b"values");
     }
 
     #[test]
     fn nobody_writes_what_was_read() {
-        let memory = Memory::new().unwrap();
+        let memory = SharedMemory::new().unwrap();
         let early = memory.place().open(File::options().write(true)).unwrap();
         let loan = lent(&memory, &[b"honest"]);
         let (values, _) = loan.read().unwrap();
@@ -392,29 +392,29 @@ mod tests {
 
     #[test]
     fn what_cannot_be_sealed_is_copied() {
-        let memory = Memory::new().unwrap();
+        let memory = SharedMemory::new().unwrap();
         let file = memory.place().open(File::options().write(true)).unwrap();
         fcntl_add_seals(&file, SealFlags::SEAL).unwrap();
         let (values, _) = lent(&memory, &[b"honest"]).read().unwrap();
         file.write_all_at(b"forged", 0).unwrap();
-        assert!(matches!(values, Received::Own(_)));
+        assert!(matches!(values, ReceivedBytes::Own(_)));
         assert_eq!(values.as_ref(), b"honest");
     }
 
     #[test]
     fn what_was_never_written_is_copied_as_zeros() {
-        let memory = Memory::new().unwrap();
+        let memory = SharedMemory::new().unwrap();
         // Skip a huge page: some systems allocate that much when one byte is written.
         memory.place().write(2 << 20, &[b"behind"]).unwrap();
         let (values, _) = loan(&memory, [(2 << 20) + 6]).read().unwrap();
-        assert!(matches!(values, Received::Own(_)));
+        assert!(matches!(values, ReceivedBytes::Own(_)));
         let expected = [vec![0; 2 << 20], b"behind".to_vec()].concat();
         assert!(values.as_ref() == expected);
     }
 
     #[test]
     fn nobody_can_write_more_than_was_lent() {
-        let memory = Memory::new().unwrap();
+        let memory = SharedMemory::new().unwrap();
         let file = memory.place().open(File::options().write(true)).unwrap();
         assert!(file.write_at(b"more", MESSAGE_BYTES_MAX).is_err());
         assert!(file.set_len(MESSAGE_BYTES_MAX + 1).is_err());
@@ -423,7 +423,7 @@ mod tests {
 
     #[test]
     fn cleared_memory_holds_nothing_any_more_and_is_opened_by_nobody() {
-        let memory = Memory::new().unwrap();
+        let memory = SharedMemory::new().unwrap();
         let kept = memory.place().open(File::options().read(true)).unwrap();
         let loan = lent(&memory, &[b"secret"]);
         memory.clear();
@@ -433,7 +433,7 @@ mod tests {
 
     #[test]
     fn who_reads_goes_on_when_the_memory_is_cleared() {
-        let memory = Memory::new().unwrap();
+        let memory = SharedMemory::new().unwrap();
         let (values, _) = lent(&memory, &[b"values"]).read().unwrap();
         memory.clear();
         assert_eq!(values.as_ref(), b"values");
@@ -441,7 +441,7 @@ mod tests {
 
     #[test]
     fn pieces_beyond_what_was_lent_are_refused_before_anything_is_allocated() {
-        let memory = Memory::new().unwrap();
+        let memory = SharedMemory::new().unwrap();
         for pieces in [
             vec![],
             vec![MESSAGE_BYTES_MAX + 1],
@@ -456,7 +456,7 @@ mod tests {
         let file = tempfile::NamedTempFile::new().unwrap();
         file.as_file().write_all_at(b"short", 0).unwrap();
         let metadata = file.as_file().metadata().unwrap();
-        let loan = |length| Loan {
+        let loan = |length| SharedMemorySlices {
             place: SharedFile {
                 path: file.path().to_owned(),
                 device: metadata.dev(),
@@ -470,7 +470,7 @@ mod tests {
 
     #[test]
     fn who_is_late_does_not_write_into_what_took_the_place() {
-        let (memory, other) = (Memory::new().unwrap(), Memory::new().unwrap());
+        let (memory, other) = (SharedMemory::new().unwrap(), SharedMemory::new().unwrap());
         let place = SharedFile {
             path: other.place().path,
             ..memory.place()

@@ -12,7 +12,7 @@ use aureole_prover::{
 use aureole_runtime::Description;
 use serde::{Deserialize, Serialize};
 
-use crate::lent::{Loan, SharedFile};
+use crate::lent::{SharedFile, SharedMemorySlices};
 use crate::limits::TIMEOUT_WORK;
 use crate::problem::Problem;
 
@@ -78,20 +78,23 @@ pub(crate) enum Request {
     Prove {
         circuit: Key,
         /// One entry for each witness.
-        lent: Vec<Option<Loan>>,
+        lent: Vec<Option<SharedMemorySlices>>,
         /// As in `Prepare`.
         threads: u32,
         /// Prove with stock halo2, whichever prover the child was started with.
         stock: bool,
     },
     /// Prover child: only check. Blobs: witness, unless it was lent. Reply: [`Reply::Checked`].
-    Check { circuit: Key, lent: Option<Loan> },
+    Check {
+        circuit: Key,
+        lent: Option<SharedMemorySlices>,
+    },
     /// Prover child: check, and report the failures by name, with cell values only if requested.
     /// Blobs: annotations, and the witness unless it was lent. Reply: [`Reply::Checked`] or
     /// [`Reply::Unsatisfied`].
     Diagnose {
         circuit: Key,
-        lent: Option<Loan>,
+        lent: Option<SharedMemorySlices>,
         values: Values,
     },
     /// Prover child. Blobs: public inputs and proof, alternating. Reply: [`Reply::Verdicts`].
@@ -159,7 +162,10 @@ pub(crate) enum Reply {
     Made { log: Vec<String>, micros: u64 },
     /// A witness in the provided shared memory, in three pieces: its values, and the parts of its
     /// encoding before and after them.
-    Lent { loan: Loan, micros: u64 },
+    Lent {
+        loan: SharedMemorySlices,
+        micros: u64,
+    },
     /// The circuit is loaded.
     Measured(Size),
     /// The crates of a circuit's proof system, and the ceremony that the circuit names.

@@ -15,8 +15,8 @@ use crate::phase::SecondPhase;
 use crate::provers::{Proved, Provers, Session};
 use crate::sandboxes::Sandboxes;
 use crate::spans;
-use crate::transit::Transit;
 use crate::unsatisfied::Unsatisfied;
+use crate::witness_handle::WitnessHandle;
 
 /// A plugin's circuit, and the processes that prove it.
 #[derive(Clone, Copy, Debug)]
@@ -129,7 +129,7 @@ impl Pipeline<'_> {
     pub(crate) async fn explain(
         self,
         session: &mut Session,
-        witness: &Transit,
+        witness: &WitnessHandle,
     ) -> Option<Unsatisfied> {
         let names = async {
             let sandboxes = self.sandboxes.for_cells(session.size().await?.advice_cells);

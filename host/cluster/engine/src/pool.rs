@@ -35,17 +35,17 @@ struct Inner {
     start: Start,
     permits: Arc<Semaphore>,
     /// The longest idle first.
-    idle: Mutex<Vec<Warm>>,
+    idle: Mutex<Vec<WarmProcess>>,
     /// Most bytes of warm keys in all idle processes together.
     idle_key_bytes: AtomicU64,
     /// The estimated memory of the work in the leased processes.
     busy_bytes: AtomicU64,
-    kept: Arc<Kept>,
+    kept: Arc<WarmKeyLoads>,
 }
 
 /// The warm keys that each process last reported.
 #[derive(Debug, Default)]
-struct Kept(Mutex<BTreeMap<u64, Load>>);
+struct WarmKeyLoads(Mutex<BTreeMap<u64, Load>>);
 
 /// The warm keys of one process, and their size.
 #[derive(Debug, Default)]
@@ -56,12 +56,12 @@ struct Load {
 
 /// A process and the keys that it is known to have warm.
 #[derive(Debug)]
-struct Warm {
+struct WarmProcess {
     process: Process,
     keys: BTreeSet<Key>,
     /// The process's entry in `kept`, removed when the process is dropped.
     number: u64,
-    kept: Arc<Kept>,
+    kept: Arc<WarmKeyLoads>,
 }
 
 /// The use of one process, until dropped.
@@ -70,7 +70,7 @@ pub(crate) struct Lease {
     inner: Arc<Inner>,
     permit: Option<OwnedSemaphorePermit>,
     /// Empty only while a process could not be started.
-    warm: Option<Warm>,
+    warm: Option<WarmProcess>,
     /// A call is running, or has left the process unusable.
     dirty: bool,
     /// The process is in the middle of a request, and waits for [`Request::Resume`].
@@ -174,10 +174,10 @@ impl Inner {
     }
 
     /// Takes a live idle process: one that has the key, else the one with the fewest warm keys.
-    fn pick(&self, key: Option<Key>) -> Option<Warm> {
+    fn pick(&self, key: Option<Key>) -> Option<WarmProcess> {
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
         idle.retain_mut(|warm| warm.process.is_alive());
-        let has_key = |warm: &Warm| key.is_some_and(|key| warm.keys.contains(&key));
+        let has_key = |warm: &WarmProcess| key.is_some_and(|key| warm.keys.contains(&key));
         let best = idle
             .iter()
             .enumerate()
@@ -186,10 +186,10 @@ impl Inner {
         Some(idle.remove(best))
     }
 
-    async fn spawn(&self) -> Result<Warm, Error> {
+    async fn spawn(&self) -> Result<WarmProcess, Error> {
         let process = Process::spawn(&self.command, self.kind, self.start.clone()).await?;
         tracing::debug!(kind = %self.kind, pid = process.id(), "started a child process");
-        Ok(Warm {
+        Ok(WarmProcess {
             process,
             keys: BTreeSet::new(),
             number: self.kept.begin(),
@@ -197,7 +197,7 @@ impl Inner {
         })
     }
 
-    fn give_back(&self, warm: Warm) {
+    fn give_back(&self, warm: WarmProcess) {
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
         let all = self.idle_key_bytes.load(Ordering::Relaxed);
         self.trim(
@@ -208,8 +208,8 @@ impl Inner {
     }
 
     /// Ends the longest idle processes until the others keep at most so many bytes of keys.
-    fn trim(&self, idle: &mut Vec<Warm>, bytes_max: u64) {
-        let bytes_of = |warm: &Warm| self.kept.bytes_of(warm.number);
+    fn trim(&self, idle: &mut Vec<WarmProcess>, bytes_max: u64) {
+        let bytes_of = |warm: &WarmProcess| self.kept.bytes_of(warm.number);
         let all = idle.iter().map(bytes_of).fold(0, u64::saturating_add);
         let mut excess = all.saturating_sub(bytes_max);
         idle.retain(|other| {
@@ -220,9 +220,9 @@ impl Inner {
     }
 }
 
-// === impl Kept ===
+// === impl WarmKeyLoads ===
 
-impl Kept {
+impl WarmKeyLoads {
     /// Creates the entry for a new process, and returns its number.
     fn begin(&self) -> u64 {
         let mut list = self.lock();
@@ -257,9 +257,9 @@ impl Kept {
     }
 }
 
-// === impl Warm ===
+// === impl WarmProcess ===
 
-impl Drop for Warm {
+impl Drop for WarmProcess {
     fn drop(&mut self) {
         self.kept.end(self.number);
     }

@@ -17,7 +17,7 @@ use tokio::time::timeout;
 
 use crate::activity;
 use crate::child::Kind;
-use crate::error::{Error, Seen};
+use crate::error::{Error, ExitReport};
 use crate::frame::{self, Blobs, FrameError};
 use crate::limits::{EXIT_TIMEOUT, NICE_MOST, START_TIMEOUT, STDERR_TAIL_BYTES};
 use crate::message::{Reply, Request, Role, Stage, Start, Usage};
@@ -301,7 +301,7 @@ impl Process {
     }
 
     /// Waits for the child to exit, and collects its exit status and last error line.
-    async fn post_mortem(&mut self) -> Seen {
+    async fn post_mortem(&mut self) -> ExitReport {
         let status = match timeout(EXIT_TIMEOUT, self.child.wait()).await {
             Ok(status) => status.ok(),
             Err(_) => {
@@ -312,7 +312,7 @@ impl Process {
         // Standard error ends with the process, because it has no child processes.
         let _ = timeout(EXIT_TIMEOUT, &mut self.stderr_reader).await;
         let stderr = self.stderr.lock().unwrap_or_else(PoisonError::into_inner);
-        Seen::new(status, &stderr)
+        ExitReport::new(status, &stderr)
     }
 }
 

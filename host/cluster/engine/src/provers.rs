@@ -32,8 +32,8 @@ use crate::limits::{KEY_POLL, VERIFY_BATCH_MAX};
 use crate::message::{Key, Prepared, Reply, Request, Role, Stage, Start};
 use crate::pool::Pool;
 use crate::process::Progress;
-use crate::transit::Witnessed;
 use crate::unsatisfied::Unsatisfied;
+use crate::witness_handle::WitnessSource;
 
 /// Provers or verifiers; clones share the processes.
 #[derive(Clone, Debug)]
@@ -326,7 +326,7 @@ impl Provers {
     pub async fn prove<'w>(
         &self,
         circuit: &Digest,
-        witness: impl Into<Witnessed<'w>>,
+        witness: impl Into<WitnessSource<'w>>,
         on_stage: impl FnMut(Stage) + Send,
     ) -> Result<Result<Proved, Unsatisfied>, Error> {
         self.open(circuit).await?.prove(witness, on_stage).await

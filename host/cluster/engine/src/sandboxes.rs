@@ -31,7 +31,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use crate::child::Kind;
 use crate::error::Error;
 use crate::frame::Blobs;
-use crate::lent::{Loan, Memory};
+use crate::lent::{SharedMemory, SharedMemorySlices};
 use crate::limits::{
     CLOCK_PER_CPU, COMPILE_TIMEOUT, HANG_TIMEOUT, MESSAGE_BYTES_MAX, SANDBOX_BYTES_MAX,
     SANDBOX_GRACE,
@@ -39,7 +39,7 @@ use crate::limits::{
 use crate::message::{Key, Reply, Request, Role, Start};
 use crate::pool::{Lease, Pool};
 use crate::process::ChildCommand;
-use crate::transit::{Held, Transit};
+use crate::witness_handle::{WitnessHandle, WitnessStorage};
 use code::Code;
 use large::{Room, Turn};
 pub use recording::SecondRun;
@@ -295,31 +295,34 @@ impl Sandboxes {
         component: &Digest,
         params: &[u8],
         input: &Secret,
-    ) -> Result<Timed<Transit>, Error> {
+    ) -> Result<Timed<WitnessHandle>, Error> {
         // Without shared memory, the witness comes through the pipe.
-        let memory = Memory::new().ok();
+        let memory = SharedMemory::new().ok();
         let request = Request::Witness {
             component: Key(*component.as_bytes()),
-            place: memory.as_ref().map(Memory::place),
+            place: memory.as_ref().map(SharedMemory::place),
             expected_bytes: self.room.witness_bytes,
         };
         let blobs = [params, input.expose()];
         let (mut called, reply, blobs) = self.call(component, &request, &blobs, WITNESS).await?;
         let (held, micros) = match (reply, <[Vec<u8>; 1]>::try_from(blobs), memory) {
             (Reply::Made { micros, .. }, Ok([witness]), _) => {
-                (Held::Here(Secret::new(witness)), micros)
+                (WitnessStorage::Here(Secret::new(witness)), micros)
             }
             // Take only the pieces' lengths from the child, never their location.
             (Reply::Lent { loan, micros }, _, Some(memory))
                 if loan.bytes() <= MESSAGE_BYTES_MAX =>
             {
                 let place = memory.place();
-                (Held::Lent(memory, Loan { place, ..loan }), micros)
+                (
+                    WitnessStorage::Lent(memory, SharedMemorySlices { place, ..loan }),
+                    micros,
+                )
             }
             _ => return Err(called.lease.unexpected(WITNESS)),
         };
         Ok(Timed {
-            value: Transit(held),
+            value: WitnessHandle(held),
             took: Duration::from_micros(micros),
         })
     }

@@ -21,8 +21,8 @@ use crate::problem::{Problem, clean_problem_at};
 use crate::provers::Session;
 use crate::sandboxes::Timed;
 use crate::spans;
-use crate::transit::{Transit, Witnessed};
 use crate::unsatisfied::Unsatisfied;
+use crate::witness_handle::{WitnessHandle, WitnessSource};
 
 /// No JSON and no circuit begins like this. The first byte is not UTF-8, so a worker of an earlier
 /// build refuses such parameters before a plugin can misread them.
@@ -125,12 +125,12 @@ impl Pipeline<'_> {
         let mut stage_span = Span::none();
         let on_stage = |stage| {
             if stage == Stage::Prove {
-                witnesses.value.iter().for_each(Transit::forget);
+                witnesses.value.iter().for_each(WitnessHandle::forget);
             }
             on_stage(stage);
             stage_span = spans::stage(&attempt, stage);
         };
-        let all: Vec<Witnessed<'_>> = witnesses.value.iter().map(Witnessed::from).collect();
+        let all: Vec<WitnessSource<'_>> = witnesses.value.iter().map(WitnessSource::from).collect();
         let proving = session.prove_all(&all, on_stage).await;
         drop(stage_span);
         let refusal = match proving {
@@ -158,7 +158,7 @@ impl Pipeline<'_> {
         bad.map(Err).ok_or(refusal)
     }
 
-    async fn witnesses(self, inputs: Secret) -> Result<Timed<Vec<Transit>>, Error> {
+    async fn witnesses(self, inputs: Secret) -> Result<Timed<Vec<WitnessHandle>>, Error> {
         let (mut value, mut took) = (Vec::new(), Duration::ZERO);
         let lines = inputs.expose().split(|byte| *byte == b'\n');
         let lines: Vec<&[u8]> = lines.filter(|line| !line.is_empty()).collect();
@@ -178,7 +178,7 @@ impl Pipeline<'_> {
     async fn first_bad(
         self,
         session: &mut Session,
-        witnesses: &[Transit],
+        witnesses: &[WitnessHandle],
     ) -> Result<Option<BadInput>, Error> {
         for (index, witness) in witnesses.iter().enumerate() {
             let checked = session.check(witness).await;

@@ -15,8 +15,8 @@
 //! the object store: see `direct.rs`.
 
 mod cache;
+mod coordinator_store;
 mod direct;
-mod home;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -40,7 +40,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 use crate::connect::Connect;
 use crate::limits::{BLOB_CACHE_BYTES, BLOB_PATIENCE, BLOB_RETRY};
 use cache::Cache;
-use home::Home;
+use coordinator_store::CoordinatorStore;
 
 /// The worker's cache of blobs, and the coordinators that it reads them from.
 #[derive(Clone, Debug)]
@@ -67,7 +67,7 @@ struct Inner {
     config: RemoteConfig,
     cache: Cache,
     connect: Arc<dyn Connect>,
-    homes: Mutex<CoordinatorClients>,
+    stores: Mutex<CoordinatorClients>,
     /// Only one download of a blob at a time; a second caller finds it in the cache.
     pulls: Mutex<BTreeMap<Digest, Weak<tokio::sync::Mutex<()>>>>,
 }
@@ -76,7 +76,7 @@ struct Inner {
 struct CoordinatorClients {
     /// Addresses to ask first.
     preferred: Vec<String>,
-    made: BTreeMap<String, Home>,
+    made: BTreeMap<String, CoordinatorStore>,
 }
 
 // === impl RemoteConfig ===
@@ -108,7 +108,7 @@ impl RemoteBlobs {
                 config,
                 cache,
                 connect,
-                homes: Mutex::default(),
+                stores: Mutex::default(),
                 pulls: Mutex::default(),
             }),
         })
@@ -117,7 +117,7 @@ impl RemoteBlobs {
     /// Sets the preferred order: the leader, then the other members. The configured coordinators
     /// come last.
     pub fn prefer(&self, addresses: Vec<String>) {
-        self.inner.homes().preferred = addresses;
+        self.inner.stores().preferred = addresses;
     }
 
     /// Bytes that the cache takes on the disk.
@@ -134,13 +134,13 @@ impl RemoteBlobs {
     ) -> Result<(), DepotError> {
         // A blob travels twice: to one coordinator, and from there to the others.
         let more_time = 2 * transfer_time(bytes);
-        let mut patience = self.inner.patience();
-        patience.deadline += more_time;
-        while let Err(error) = patience
+        let mut budget = self.inner.retry_budget();
+        budget.deadline += more_time;
+        while let Err(error) = budget
             .bound(digest, self.put_once(digest, &messages, more_time))
             .await
         {
-            patience.wait(error).await?;
+            budget.wait(error).await?;
         }
         Ok(())
     }
@@ -148,7 +148,7 @@ impl RemoteBlobs {
     /// Fetches a blob onto this disk. Each part has its own timeout, so the time for retries counts
     /// from the first failure.
     async fn download(&self, digest: &Digest, max: u64) -> Result<BlobFile, DepotError> {
-        let (cache, mut patience) = (&self.inner.cache, None);
+        let (cache, mut budget) = (&self.inner.cache, None);
         if let Some(incoming) = self.get_directly(digest, max).await {
             return Ok(cache.adopt(incoming).await);
         }
@@ -160,8 +160,8 @@ impl RemoteBlobs {
             match pulled {
                 Ok(incoming) => return Ok(cache.adopt(incoming).await),
                 Err(error) => {
-                    let patience = patience.get_or_insert_with(|| self.inner.patience());
-                    patience.wait(error).await?;
+                    let budget = budget.get_or_insert_with(|| self.inner.retry_budget());
+                    budget.wait(error).await?;
                 }
             }
         }
@@ -175,8 +175,8 @@ impl RemoteBlobs {
         more_time: Duration,
     ) -> Result<(), DepotError> {
         let mut seen = nobody(digest);
-        for home in self.inner.in_order() {
-            match home.put(digest, messages(), more_time).await {
+        for store in self.inner.in_order() {
+            match store.put(digest, messages(), more_time).await {
                 Ok(()) => return Ok(()),
                 // Another coordinator may have disk space, or may reach a majority.
                 Err(error) => seen = error,
@@ -188,8 +188,8 @@ impl RemoteBlobs {
     /// Asks the coordinators in order whether there is a blob.
     async fn has_once(&self, digest: &Digest) -> Result<bool, DepotError> {
         let mut seen = nobody(digest);
-        for home in self.inner.in_order() {
-            match home.has(digest).await {
+        for store in self.inner.in_order() {
+            match store.has(digest).await {
                 Err(error) if may_pass(&error) => seen = error,
                 answer => return answer,
             }
@@ -286,15 +286,15 @@ impl Blobs for RemoteBlobs {
     }
 
     async fn get_once(&self, digest: &Digest, max: u64) -> Result<Bytes, DepotError> {
-        let mut patience = self.inner.patience();
+        let mut budget = self.inner.retry_budget();
         let small = max.min(SMALL_BLOB_BYTES_MAX);
         loop {
-            match patience.bound(digest, self.pull_once(digest, small)).await {
+            match budget.bound(digest, self.pull_once(digest, small)).await {
                 Ok(bytes) => return Ok(bytes),
                 Err(DepotError::TooLarge { .. }) if small < max => {
                     return self.download(digest, max).await?.whole(digest).await;
                 }
-                Err(error) => patience.wait(error).await?,
+                Err(error) => budget.wait(error).await?,
             }
         }
     }
@@ -303,11 +303,11 @@ impl Blobs for RemoteBlobs {
         if self.inner.cache.contains(digest) {
             return Ok(true);
         }
-        let mut patience = self.inner.patience();
+        let mut budget = self.inner.retry_budget();
         loop {
-            match patience.bound(digest, self.has_once(digest)).await {
+            match budget.bound(digest, self.has_once(digest)).await {
                 Ok(has) => return Ok(has),
-                Err(error) => patience.wait(error).await?,
+                Err(error) => budget.wait(error).await?,
             }
         }
     }
@@ -328,21 +328,21 @@ impl fmt::Debug for RemoteBlobs {
 // === impl Inner ===
 
 impl Inner {
-    fn homes(&self) -> std::sync::MutexGuard<'_, CoordinatorClients> {
-        self.homes.lock().unwrap_or_else(PoisonError::into_inner)
+    fn stores(&self) -> std::sync::MutexGuard<'_, CoordinatorClients> {
+        self.stores.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn patience(&self) -> Patience {
-        Patience {
+    fn retry_budget(&self) -> RetryBudget {
+        RetryBudget {
             deadline: Instant::now() + self.config.patience,
             waits: backoff().build(),
         }
     }
 
     /// The coordinators in preferred order.
-    fn in_order(&self) -> Vec<Home> {
-        let mut homes = self.homes();
-        let CoordinatorClients { preferred, made } = &mut *homes;
+    fn in_order(&self) -> Vec<CoordinatorStore> {
+        let mut stores = self.stores();
+        let CoordinatorClients { preferred, made } = &mut *stores;
         let mut addresses: Vec<&String> = Vec::new();
         for address in preferred.iter().chain(&self.config.coordinators) {
             if !addresses.contains(&address) {
@@ -352,15 +352,15 @@ impl Inner {
         made.retain(|address, _| addresses.contains(&address));
         let mut found = Vec::with_capacity(addresses.len());
         for address in addresses {
-            if let Some(home) = made.get(address) {
-                found.push(home.clone());
+            if let Some(store) = made.get(address) {
+                found.push(store.clone());
                 continue;
             }
             match self.connect.channel(address) {
                 Ok(channel) => {
-                    let home = Home::new(address.clone(), channel);
-                    made.insert(address.clone(), home.clone());
-                    found.push(home);
+                    let store = CoordinatorStore::new(address.clone(), channel);
+                    made.insert(address.clone(), store.clone());
+                    found.push(store);
                 }
                 Err(error) => {
                     tracing::warn!(%error, "skipping a coordinator: its address cannot be used")
@@ -371,22 +371,22 @@ impl Inner {
     }
 
     fn holders(&self) -> Vec<Arc<dyn Holder>> {
-        let homes = self.in_order().into_iter();
-        homes
-            .map(|home| Arc::new(home) as Arc<dyn Holder>)
+        let stores = self.in_order().into_iter();
+        stores
+            .map(|store| Arc::new(store) as Arc<dyn Holder>)
             .collect()
     }
 }
 
 /// The deadline of a call, and the pauses between its tries.
-struct Patience {
+struct RetryBudget {
     deadline: Instant,
     waits: ExponentialBackoff,
 }
 
-// === impl Patience ===
+// === impl RetryBudget ===
 
-impl Patience {
+impl RetryBudget {
     /// Runs one try, and times it out at the deadline.
     async fn bound<T>(
         &self,

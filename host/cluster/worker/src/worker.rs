@@ -16,6 +16,7 @@
 
 mod admission;
 mod attempt;
+mod backoff;
 mod caller;
 mod fitness;
 mod heartbeat;
@@ -24,7 +25,6 @@ mod offer;
 mod report;
 mod route;
 mod running;
-mod waits;
 
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::sync::Arc;
@@ -47,7 +47,7 @@ use crate::Sandboxes;
 use crate::connect::Connect;
 use crate::limits::{EXIT_TIMEOUT, HAND_BACK_TIMEOUT};
 use caller::Caller;
-use heartbeat::{Beats, Heartbeat};
+use heartbeat::{Heartbeat, HeartbeatSender};
 use report::Reporter;
 use route::Route;
 use running::{Ended, Running};
@@ -106,7 +106,7 @@ struct Context {
     /// Locked from the start of a Join until its answer is stored in `route`.
     joining: Mutex<()>,
     recording: admission::KeptRecording,
-    fitness: fitness::Fitness,
+    fitness: fitness::HealthMonitor,
 }
 
 /// A read-only view of a worker's current state. Cheap to clone.
@@ -185,7 +185,7 @@ impl Worker {
             Arc::clone(&running),
         );
         let reporting = tokio::spawn(progress);
-        let beats = Beats {
+        let beats = HeartbeatSender {
             worker_id: config.id.clone(),
             instance,
             connect,
@@ -206,7 +206,7 @@ impl Worker {
             caller,
             joining: Mutex::default(),
             recording: admission::KeptRecording::default(),
-            fitness: fitness::Fitness::default(),
+            fitness: fitness::HealthMonitor::default(),
         });
         let checking = fitness::keep_checking(Arc::clone(&context));
         tokio::spawn(stop.clone().run_until_cancelled_owned(checking));

@@ -9,7 +9,7 @@ use aureole_ir::CircuitDigest;
 use aureole_prover::{Backends, Error};
 
 use super::loaded::Loaded;
-use super::prover::{During, Settings, refusal, thread_pool};
+use super::prover::{ProverStep, Settings, refusal, thread_pool};
 use crate::limits::{KEYS_AT_ONCE_MAX, LOADED_CIRCUITS_MAX};
 use crate::message::Reply;
 
@@ -36,7 +36,7 @@ impl KeyMakers {
         circuit: &Arc<Loaded>,
         settings: &Settings,
     ) -> Result<(), Reply> {
-        let refused = |error: &Error| refusal(error, During::Keygen);
+        let refused = |error: &Error| refusal(error, ProverStep::Keygen);
         let backend = backends.of(circuit).map_err(|error| refused(&error))?;
         let digest = circuit.digest();
         let own = self.0.iter().find(|maker| maker.circuit == digest);

@@ -90,9 +90,9 @@ fn refused(detail: String) -> Reply {
 
 /// The parts of a circuit that have arrived so far.
 #[derive(Default)]
-pub(super) struct Arriving(Vec<u8>);
+pub(super) struct PartialCircuit(Vec<u8>);
 
-impl Arriving {
+impl PartialCircuit {
     /// Appends parts of a circuit of `total` bytes.
     pub(super) fn add(&mut self, parts: &[Vec<u8>], total: u64) -> Reply {
         let total = usize::try_from(total).unwrap_or(0);

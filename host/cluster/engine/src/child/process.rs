@@ -14,7 +14,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use zeroize::Zeroize;
 
 use crate::frame::{self, Blobs, FrameError};
-use crate::lent::Received;
+use crate::lent::ReceivedBytes;
 use crate::message::{Reply, Request, Role, Start};
 
 /// The size of each pipe's buffer. The kernel's default costs a wake-up for every 64 KiB.
@@ -79,7 +79,7 @@ impl Connection {
 fn read_requests(sender: &SyncSender<(Request, Blobs)>) {
     let stdin = io::stdin();
     widen(&stdin);
-    let mut stdin = BufReader::new(Unlocked(stdin));
+    let mut stdin = BufReader::new(UnlockedStdin(stdin));
     loop {
         match frame::read(&mut stdin) {
             Ok(message) => match sender.try_send(message) {
@@ -101,9 +101,9 @@ fn read_requests(sender: &SyncSender<(Request, Blobs)>) {
 }
 
 /// Standard input without its lock, which the exit would otherwise wait for.
-struct Unlocked(io::Stdin);
+struct UnlockedStdin(io::Stdin);
 
-impl Read for Unlocked {
+impl Read for UnlockedStdin {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         rustix::io::read(&self.0, buffer).map_err(io::Error::from)
     }
@@ -208,12 +208,12 @@ pub(super) fn hide_panic_values() {
 pub(super) fn wipe(blobs: Blobs) {
     blobs
         .into_iter()
-        .for_each(|blob| drop(Received::from(blob)));
+        .for_each(|blob| drop(ReceivedBytes::from(blob)));
 }
 
 /// Like [`wipe`], for a witness's private values. Values in shared memory are only unmapped.
-pub(super) fn wipe_witness<V: Default + Into<Received>>(witness: &mut Witness<V>) {
-    drop::<Received>(std::mem::take(&mut witness.advice_values).into());
+pub(super) fn wipe_witness<V: Default + Into<ReceivedBytes>>(witness: &mut Witness<V>) {
+    drop::<ReceivedBytes>(std::mem::take(&mut witness.advice_values).into());
     for denominator in &mut witness.denominators {
         denominator.value.0.zeroize();
     }

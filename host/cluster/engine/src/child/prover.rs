@@ -22,13 +22,13 @@ use serde_json::json;
 
 pub(super) use self::errors::{malformed, refusal};
 use super::key_makers::KeyMakers;
-use super::loaded::{Arriving, Loaded};
+use super::loaded::{Loaded, PartialCircuit};
+use super::lru::LruCache;
 use super::process::{Connection, forget_peak, peak_bytes, wipe_witness};
-use super::recent::Recent;
 use super::witness::{both_phases, judge, receive, receive_all, unsatisfied_reply};
 use super::{Service, foreign, micros, plain, take};
 use crate::frame::Blobs;
-use crate::lent::Received;
+use crate::lent::ReceivedBytes;
 use crate::limits::{
     LOADED_CIRCUITS_BYTES, LOADED_CIRCUITS_MAX, PROVER_STACK_BYTES, VERIFIER_CIRCUITS_PART,
 };
@@ -39,8 +39,8 @@ use crate::together;
 pub(super) struct Prover {
     backends: Arc<Backends>,
     settings: Settings,
-    circuits: Recent<Arc<Loaded>>,
-    arriving: Arriving,
+    circuits: LruCache<Arc<Loaded>>,
+    arriving: PartialCircuit,
     /// The threads of the last request. There is no global pool: with a process for each core, idle
     /// threads would grow with the square of the cores.
     pool: Option<Arc<ThreadPool>>,
@@ -60,7 +60,7 @@ pub(super) struct Settings {
 
 /// The prover's activity when an error occurred.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum During {
+pub(super) enum ProverStep {
     Keygen,
     Proof,
     Verification,
@@ -77,8 +77,8 @@ impl Prover {
         Self {
             backends: Arc::new(backends),
             settings,
-            circuits: Recent::new(LOADED_CIRCUITS_MAX, circuit_bytes),
-            arriving: Arriving::default(),
+            circuits: LruCache::new(LOADED_CIRCUITS_MAX, circuit_bytes),
+            arriving: PartialCircuit::default(),
             pool: None,
             key_makers: KeyMakers::default(),
             proved: None,
@@ -165,7 +165,7 @@ impl Prover {
                 let public_inputs = witness.public_inputs.clone();
                 let checked = judge(&circuit, witness, parent, check)?;
                 let decided = self.backend(&circuit)?.decide(&circuit, &public_inputs);
-                decided.map_err(|error| refusal(&error, During::Proof))?;
+                decided.map_err(|error| refusal(&error, ProverStep::Proof))?;
                 Ok(checked)
             }
             Request::Diagnose {
@@ -204,7 +204,7 @@ impl Prover {
                 let circuit = self.circuit(circuit)?;
                 self.require_key(&circuit)?;
                 let key = self.backend(&circuit)?.key_for_file(&circuit);
-                let key = key.map_err(|error| refusal(&error, During::Keygen))?;
+                let key = key.map_err(|error| refusal(&error, ProverStep::Keygen))?;
                 Ok((Reply::Done, Vec::from_iter(key)))
             }
             Request::ParamsFile {
@@ -226,7 +226,7 @@ impl Prover {
                 self.backends
                     .generated_params()
                     .generate_missing(k_min..=k_max, |k| parent.notify(&Reply::Params { k }))
-                    .map_err(|error| refusal(&error, During::Keygen))?;
+                    .map_err(|error| refusal(&error, ProverStep::Keygen))?;
                 Ok(plain(Reply::Done))
             }
             _ => Ok(foreign()),
@@ -241,7 +241,7 @@ impl Prover {
     /// The proof system that a circuit is for.
     fn backend(&self, circuit: &CheckedCircuit) -> Result<&dyn Backend, Reply> {
         let backend = self.backends.of(circuit);
-        backend.map_err(|error| refusal(&error, During::Keygen))
+        backend.map_err(|error| refusal(&error, ProverStep::Keygen))
     }
 
     /// What the circuit's proof system predicts for it, with the tables of its check.
@@ -345,7 +345,7 @@ impl Prover {
         proving: bool,
         export: bool,
     ) -> Result<(Reply, Blobs), Reply> {
-        let refused = |error| refusal(&error, During::Keygen);
+        let refused = |error| refusal(&error, ProverStep::Keygen);
         let start = Instant::now();
         let was_warm = self.backends.warm().contains(&circuit.digest());
         let backend = self.backend(circuit)?;
@@ -399,7 +399,7 @@ impl Prover {
     fn prove(
         &self,
         circuit: &Loaded,
-        witnesses: &mut [Witness<Received>],
+        witnesses: &mut [Witness<ReceivedBytes>],
         stock: bool,
         parent: &mut Connection,
     ) -> Result<(Reply, Blobs), Reply> {
@@ -431,7 +431,7 @@ impl Prover {
             job.stock = stock;
             let proof = self.backend(circuit)?.create_proof(circuit, job);
             (
-                proof.map_err(|error| refusal(&error, During::Proof))?,
+                proof.map_err(|error| refusal(&error, ProverStep::Proof))?,
                 checked,
             )
         };
@@ -448,7 +448,7 @@ impl Prover {
     fn prove_in_phases(
         &self,
         circuit: &Loaded,
-        first: &Witness<Received>,
+        first: &Witness<ReceivedBytes>,
         stock: bool,
         parent: &mut Connection,
     ) -> Result<(Proof, Duration), Reply> {
@@ -477,7 +477,7 @@ impl Prover {
         (job.second, job.stock) = (Box::new(second), stock);
         let proof = self.backend(circuit)?.create_proof(circuit, job);
         let checked = checked?;
-        let mut proof = proof.map_err(|error| refusal(&error, During::Proof))?;
+        let mut proof = proof.map_err(|error| refusal(&error, ProverStep::Proof))?;
         proof.timings.prove = proof.timings.prove.saturating_sub(checked);
         Ok((proof, checked))
     }
@@ -487,7 +487,7 @@ impl Prover {
         let contract = self
             .backend(circuit)?
             .contract_for(circuit, circuit.witnesses());
-        let contract = contract.map_err(|error| refusal(&error, During::Keygen))?;
+        let contract = contract.map_err(|error| refusal(&error, ProverStep::Keygen))?;
         let contract = contract.ok_or_else(|| {
             let backend = circuit.circuit().backend;
             let (code, reason) = match backend.transcript() {
@@ -525,7 +525,7 @@ impl Prover {
             self.check_memory(circuit, false)?;
             backend
                 .verifying_key(circuit)
-                .map_err(|error| refusal(&error, During::Keygen))?;
+                .map_err(|error| refusal(&error, ProverStep::Keygen))?;
         }
         let start = Instant::now();
         let pairs: Vec<(&[u8], &[u8])> = pairs
@@ -533,7 +533,7 @@ impl Prover {
             .map(|[public_inputs, proof]| (public_inputs.as_slice(), proof.as_slice()))
             .collect();
         let verdicts = backend.verify_proofs(circuit, circuit.witnesses(), &pairs);
-        let verdicts = verdicts.map_err(|error| refusal(&error, During::Verification))?;
+        let verdicts = verdicts.map_err(|error| refusal(&error, ProverStep::Verification))?;
         let micros = micros(start.elapsed().max(Duration::from_micros(1)));
         Ok(plain(Reply::Verdicts { verdicts, micros }))
     }

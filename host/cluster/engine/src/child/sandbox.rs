@@ -13,12 +13,12 @@ use aureole_runtime::{
     Trusted,
 };
 
+use super::lru::LruCache;
 use super::process::{Connection, wipe, wipe_witness};
-use super::recent::Recent;
 use super::regions::largest;
 use super::{Service, foreign, micros, plain, take};
 use crate::frame::Blobs;
-use crate::lent::{LENT_BYTES_MIN, Loan, Reserving, SharedFile};
+use crate::lent::{LENT_BYTES_MIN, Preallocation, SharedFile, SharedMemorySlices};
 use crate::limits::{LOADED_PLUGINS_BYTES, LOADED_PLUGINS_MAX, PLUGIN_LOG_LINES};
 use crate::message::{Key, Reply, Request};
 use crate::problem::{Problem, clean_problem_at};
@@ -31,7 +31,7 @@ pub(super) struct Plugins {
     show_panics: bool,
     /// The lines to show of the current request.
     printed: Vec<String>,
-    loaded: Recent<Loaded>,
+    loaded: LruCache<Loaded>,
 }
 
 struct Loaded {
@@ -60,7 +60,7 @@ impl Plugins {
             code,
             show_panics,
             printed: Vec::new(),
-            loaded: Recent::new(LOADED_PLUGINS_MAX, LOADED_PLUGINS_BYTES),
+            loaded: LruCache::new(LOADED_PLUGINS_MAX, LOADED_PLUGINS_BYTES),
         })
     }
 
@@ -172,12 +172,12 @@ impl Plugins {
                 let [params, input] = take(blobs)?;
                 let plugin = self.plugin(*component)?;
                 // Allocate the witness's pages while the plugin computes it.
-                let reserving = match (place, self.loaded.get(*component)) {
+                let preallocation = match (place, self.loaded.get(*component)) {
                     (Some(place), Some(loaded)) if loaded.lent > 0 => {
-                        Some(Reserving::new(place.clone(), loaded.lent as u64))
+                        Some(Preallocation::new(place.clone(), loaded.lent as u64))
                     }
                     (Some(place), _) if *expected_bytes > 0 => {
-                        Some(Reserving::new(place.clone(), *expected_bytes))
+                        Some(Preallocation::new(place.clone(), *expected_bytes))
                     }
                     _ => None,
                 };
@@ -187,7 +187,7 @@ impl Plugins {
                         self.note_printed(plugin.witness_to(params, input, taker(place.clone())))
                             .map_err(|error| self.private_failure(error))
                     });
-                drop(reserving);
+                drop(preallocation);
                 wipe(vec![input]);
                 let mut call = result?;
                 if let Some(loaded) = self.loaded.get(*component) {
@@ -300,7 +300,7 @@ fn lend(call: &Call<Handed>, place: &SharedFile, values: usize) -> Result<(Reply
         detail: format!("the witness could not be written to shared memory: {error}"),
     })?;
     Ok(plain(Reply::Lent {
-        loan: Loan {
+        loan: SharedMemorySlices {
             place: place.clone(),
             pieces: pieces.to_vec(),
         },

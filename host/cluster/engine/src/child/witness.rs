@@ -9,12 +9,15 @@ use super::loaded::Loaded;
 use super::process::{Connection, wipe, wipe_witness};
 use super::{micros, plain, take};
 use crate::frame::Blobs;
-use crate::lent::{Loan, Received};
+use crate::lent::{ReceivedBytes, SharedMemorySlices};
 use crate::message::{Reply, Request};
 use crate::problem::clean_problem;
 
 /// Decodes a witness from the request or from shared memory, and wipes copies of its bytes. Its shape is not checked.
-pub(super) fn receive(lent: Option<&Loan>, blobs: Blobs) -> Result<Witness<Received>, Reply> {
+pub(super) fn receive(
+    lent: Option<&SharedMemorySlices>,
+    blobs: Blobs,
+) -> Result<Witness<ReceivedBytes>, Reply> {
     let decoded = match lent {
         Some(loan) => {
             let (values, around) = loan.read().map_err(|error| Reply::Failed {
@@ -29,7 +32,7 @@ pub(super) fn receive(lent: Option<&Loan>, blobs: Blobs) -> Result<Witness<Recei
             let [bytes] = take(blobs)?;
             let decoded = Witness::decode(&bytes);
             wipe(vec![bytes]);
-            decoded.map(|witness| witness.map_values(Received::from))
+            decoded.map(|witness| witness.map_values(ReceivedBytes::from))
         }
     };
     decoded.map_err(|error| Reply::Failed {
@@ -37,12 +40,12 @@ pub(super) fn receive(lent: Option<&Loan>, blobs: Blobs) -> Result<Witness<Recei
     })
 }
 
-/// Receives the witnesses of one proof: each from its loan, or else from the next blob.
+/// Receives the witnesses of one proof: each from shared memory, or else from the next blob.
 pub(super) fn receive_all(
     circuit: &Loaded,
-    lent: &[Option<Loan>],
+    lent: &[Option<SharedMemorySlices>],
     blobs: Blobs,
-) -> Result<Vec<Witness<Received>>, Reply> {
+) -> Result<Vec<Witness<ReceivedBytes>>, Reply> {
     let mut blobs = blobs.into_iter();
     let mut witnesses = Vec::new();
     let received = lent.iter().try_for_each(|loan| {
@@ -66,7 +69,7 @@ pub(super) fn receive_all(
 /// Asks the parent for the second phase that belongs to these challenges, and joins it with the first.
 pub(super) fn both_phases(
     circuit: &CheckedCircuit,
-    first: &Witness<Received>,
+    first: &Witness<ReceivedBytes>,
     challenges: &[FieldElement],
     parent: &mut Connection,
 ) -> Result<Witness, Reply> {
@@ -89,15 +92,15 @@ pub(super) fn both_phases(
 /// Checks a witness with `check`, and wipes it. Challenges take their placeholder values.
 pub(super) fn judge(
     circuit: &CheckedCircuit,
-    mut witness: Witness<Received>,
+    mut witness: Witness<ReceivedBytes>,
     parent: &mut Connection,
-    check: impl FnOnce(&CheckedCircuit, &Witness<Received>) -> Result<(), Unsatisfied>,
+    check: impl FnOnce(&CheckedCircuit, &Witness<ReceivedBytes>) -> Result<(), Unsatisfied>,
 ) -> Result<(Reply, Blobs), Reply> {
     let phases = circuit.circuit().phases();
     if phases.has_second() {
         let whole = both_phases(circuit, &witness, &phases.early_placeholders(), parent);
         wipe_witness(&mut witness);
-        witness = whole?.map_values(Received::from);
+        witness = whole?.map_values(ReceivedBytes::from);
     }
     let start = Instant::now();
     let result = check(circuit, &witness);

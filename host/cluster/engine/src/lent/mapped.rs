@@ -66,12 +66,12 @@ impl Drop for Mapped {
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
-    use super::super::{Loan, Memory, Received};
+    use super::super::{ReceivedBytes, SharedMemory, SharedMemorySlices};
     use super::*;
 
     #[test]
     fn what_somebody_can_still_write_is_copied() {
-        let memory = Memory::new().unwrap();
+        let memory = SharedMemory::new().unwrap();
         memory.place().write(0, &[b"honest"]).unwrap();
         let file = memory
             .place()
@@ -80,12 +80,12 @@ mod tests {
         let (access, flags) = (ProtFlags::READ | ProtFlags::WRITE, MapFlags::SHARED);
         // SAFETY: as in `Mapped::new`.
         let kept = unsafe { mmap(ptr::null_mut(), 6, access, flags, &file, 0) }.unwrap();
-        let loan = Loan {
+        let loan = SharedMemorySlices {
             place: memory.place(),
             pieces: vec![6],
         };
         let (values, _) = loan.read().unwrap();
-        assert!(matches!(values, Received::Own(_)));
+        assert!(matches!(values, ReceivedBytes::Own(_)));
         // SAFETY: the memory is mapped, and no reference points to it.
         unsafe { kept.cast::<[u8; 6]>().write(*b"forged") };
         assert_eq!(values.as_ref(), b"honest");
@@ -93,7 +93,7 @@ mod tests {
         // SAFETY: it was mapped above.
         unsafe { munmap(kept, 6) }.unwrap();
         let (values, _) = loan.read().unwrap();
-        assert!(matches!(values, Received::Mapped(_)));
+        assert!(matches!(values, ReceivedBytes::Mapped(_)));
         assert_eq!(values.as_ref(), b"forged");
         // SAFETY: as in `Mapped::new`.
         let again = unsafe { mmap(ptr::null_mut(), 6, access, flags, &file, 0) };

@@ -17,8 +17,8 @@ use crate::message::{Key, Prepared, Reply, Request, Size, Stage};
 use crate::phase::SecondPhase;
 use crate::pool::Lease;
 use crate::process::{OnReply, Progress};
-use crate::transit::Witnessed;
 use crate::unsatisfied::Unsatisfied;
+use crate::witness_handle::WitnessSource;
 
 const PROOF: &str = "the proof";
 const LOADING: &str = "loading the circuit";
@@ -180,7 +180,7 @@ impl Session {
     /// Dropping the call kills the process that proves.
     pub async fn prove<'w>(
         &mut self,
-        witness: impl Into<Witnessed<'w>>,
+        witness: impl Into<WitnessSource<'w>>,
         on_stage: impl FnMut(Stage) + Send,
     ) -> Result<Result<Proved, Unsatisfied>, Error> {
         self.prove_all(&[witness.into()], on_stage).await
@@ -189,7 +189,7 @@ impl Session {
     /// As [`Session::prove`], with as many witnesses as the circuit has inputs.
     pub(crate) async fn prove_all(
         &mut self,
-        witnesses: &[Witnessed<'_>],
+        witnesses: &[WitnessSource<'_>],
         mut on_stage: impl FnMut(Stage) + Send,
     ) -> Result<Result<Proved, Unsatisfied>, Error> {
         let mut on_reply = |progress| {
@@ -238,7 +238,7 @@ impl Session {
     /// As [`Session::prove`].
     pub async fn check<'w>(
         &mut self,
-        witness: impl Into<Witnessed<'w>>,
+        witness: impl Into<WitnessSource<'w>>,
     ) -> Result<Result<Duration, Unsatisfied>, Error> {
         let witness = witness.into();
         let request = Request::Check {
@@ -256,7 +256,7 @@ impl Session {
     pub async fn diagnose<'w>(
         &mut self,
         annotations: &[u8],
-        witness: impl Into<Witnessed<'w>>,
+        witness: impl Into<WitnessSource<'w>>,
         values: Values,
     ) -> Result<Result<Duration, Unsatisfied>, Error> {
         let witness = witness.into();

@@ -21,7 +21,7 @@ type Failure = Box<dyn StdError + Send + Sync>;
 
 /// A shared file that a coordinator has checked.
 #[derive(Debug)]
-struct Offered {
+struct OfferedFile {
     name: SharedName,
     bytes: u64,
     digest: Digest,
@@ -62,7 +62,7 @@ impl RemoteBlobs {
     }
 
     /// The shared files whose names begin with `prefix`.
-    async fn offered(&self, prefix: &str) -> Result<Vec<Offered>, Failure> {
+    async fn offered(&self, prefix: &str) -> Result<Vec<OfferedFile>, Failure> {
         let request = v1::SharedRequest {
             prefix: prefix.to_owned(),
         };
@@ -71,7 +71,7 @@ impl RemoteBlobs {
             |mut client, it| async move { client.shared(it).await },
         );
         let files = reply.await?.files.into_iter().filter_map(|file| {
-            Some(Offered {
+            Some(OfferedFile {
                 name: SharedName::new(&file.name).filter(|_| file.name.starts_with(prefix))?,
                 bytes: file.bytes,
                 digest: Digest::from_slice(&file.digest)?,
@@ -82,7 +82,7 @@ impl RemoteBlobs {
     }
 
     /// Fetches a shared file, and checks its digest.
-    async fn fetch_shared(&self, file: &Offered) -> Result<BlobFile, Failure> {
+    async fn fetch_shared(&self, file: &OfferedFile) -> Result<BlobFile, Failure> {
         let depot = self.inner.cache.depot();
         let fetched = file.address.download(depot, &file.digest, file.bytes);
         Ok(fetched.await?.file())
@@ -128,8 +128,8 @@ impl RemoteBlobs {
     where
         F: Future<Output = Result<tonic::Response<T>, Status>>,
     {
-        let home = self.inner.in_order().into_iter().next();
-        let client = home.ok_or("no coordinator is known")?.direct();
+        let store = self.inner.in_order().into_iter().next();
+        let client = store.ok_or("no coordinator is known")?.direct();
         let reply = timeout(BLOB_PUT_TIMEOUT, call(client, request)).await??;
         Ok(reply.into_inner())
     }

@@ -9,11 +9,11 @@ use tokio::time::{Instant, sleep_until};
 use tracing::{Instrument as _, Span};
 
 use super::admission::Recording;
+use super::backoff::Backoff;
 use super::join::BACKENDS;
 use super::offer::{Offer, is_missing};
-use super::report::Done;
+use super::report::FinishedAttempt;
 use super::running::AttemptKey;
-use super::waits::Waits;
 use super::{Context, admission};
 use crate::Error;
 use crate::Problem;
@@ -34,7 +34,7 @@ pub(super) async fn run(
     threads: u32,
     offer: &Offer,
     stock: bool,
-) -> Result<Done, Error> {
+) -> Result<FinishedAttempt, Error> {
     let done = match work {
         lease::Work::InspectPlugin(work) => inspect(context, key, &work, threads, offer).await,
         lease::Work::PrepareCircuit(work) => prepare(context, key, &work, threads, offer).await,
@@ -50,7 +50,7 @@ async fn inspect(
     work: &v1::InspectPlugin,
     threads: u32,
     offer: &Offer,
-) -> Result<Done, Error> {
+) -> Result<FinishedAttempt, Error> {
     let component = digest(&work.component)?;
     let mut timings = Timings::new();
     let (mut peak_bytes, mut patience) = (0, 1);
@@ -110,7 +110,7 @@ async fn inspect(
         }
     }
     timings.push((Stage::Inspect, inspect_time));
-    Ok(Done {
+    Ok(FinishedAttempt {
         result: complete_request::Result::PluginInspected(result),
         timings,
         peak_bytes,
@@ -126,7 +126,7 @@ async fn prepare(
     work: &v1::PrepareCircuit,
     threads: u32,
     offer: &Offer,
-) -> Result<Done, Error> {
+) -> Result<FinishedAttempt, Error> {
     let component = digest(&work.component)?;
     let params = context
         .depot
@@ -148,7 +148,7 @@ async fn prepare(
     let making = make_keys(context, recording, threads, offering);
     let making = making.instrument(spans::stage(&attempt, Stage::Keygen));
     let (prepared, keygen, peak_bytes) = making.await?;
-    Ok(Done {
+    Ok(FinishedAttempt {
         result: complete_request::Result::CircuitPrepared(prepared),
         timings: vec![(Stage::Inspect, took), (Stage::Keygen, keygen)],
         peak_bytes,
@@ -223,7 +223,7 @@ async fn prove(
     threads: u32,
     offer: &Offer,
     stock: bool,
-) -> Result<Done, Error> {
+) -> Result<FinishedAttempt, Error> {
     let input_key = InputKey::from_bytes(std::mem::take(&mut work.input_key))
         .ok_or_else(|| lost("the key of the encrypted input is lost"))?;
     let component = digest(&work.component)?;
@@ -281,7 +281,7 @@ async fn prove(
         proof: proof.as_bytes().to_vec(),
         public_inputs: public_inputs.as_bytes().to_vec(),
     };
-    Ok(Done {
+    Ok(FinishedAttempt {
         result: complete_request::Result::Proved(result),
         timings: vec![
             (Stage::Witness, witness),
@@ -299,7 +299,7 @@ async fn prove(
 /// the storage is retried for as long as the report of the result itself would be.
 async fn keep(context: &Context, bytes: Bytes) -> Result<Digest, DepotError> {
     let deadline = Instant::now() + REPORT_TIMEOUT;
-    let mut waits = Waits::new();
+    let mut waits = Backoff::new();
     loop {
         let error = match context.depot.put(bytes.clone()).await {
             Err(error) if error.is_outage() => error,

@@ -13,7 +13,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::report::Done;
+use super::report::FinishedAttempt;
 use super::running::AttemptKey;
 use super::{Context, join};
 use crate::limits::{FITNESS_EVERY, PROGRESS_REPORTS};
@@ -24,15 +24,15 @@ const NO_CHILDREN: &str = "it cannot start its child processes";
 
 /// Whether this worker can work.
 #[derive(Debug, Default)]
-pub(super) struct Fitness {
+pub(super) struct HealthMonitor {
     /// Why it cannot.
     trouble: watch::Sender<Option<&'static str>>,
     cannot_start: AtomicBool,
 }
 
-// === impl Fitness ===
+// === impl HealthMonitor ===
 
-impl Fitness {
+impl HealthMonitor {
     /// Returns a watch on the reason why this worker cannot work.
     pub(super) fn watch(&self) -> watch::Receiver<Option<&'static str>> {
         self.trouble.subscribe()
@@ -78,8 +78,8 @@ pub(super) async fn keep_checking(context: Arc<Context>) {
 pub(super) async fn supervise(
     context: &Context,
     key: &AttemptKey,
-    work: impl Future<Output = Result<Done, Error>>,
-) -> Result<Done, Error> {
+    work: impl Future<Output = Result<FinishedAttempt, Error>>,
+) -> Result<FinishedAttempt, Error> {
     let activity = Arc::new(Activity::default());
     let result = tokio::select! {
         biased;

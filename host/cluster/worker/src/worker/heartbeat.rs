@@ -29,7 +29,7 @@ pub(super) struct Heartbeat {
 }
 
 /// The sources of a heartbeat's content, and the route to the leader.
-pub(super) struct Beats {
+pub(super) struct HeartbeatSender {
     pub(super) worker_id: String,
     pub(super) instance: [u8; 16],
     pub(super) connect: Arc<dyn Connect>,
@@ -41,7 +41,7 @@ pub(super) struct Beats {
 // === impl Heartbeat ===
 
 impl Heartbeat {
-    pub(super) fn start(beats: Beats, stop: CancellationToken) -> Result<Self, Error> {
+    pub(super) fn start(beats: HeartbeatSender, stop: CancellationToken) -> Result<Self, Error> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()
@@ -75,9 +75,9 @@ impl Heartbeat {
     }
 }
 
-// === impl Beats ===
+// === impl HeartbeatSender ===
 
-impl Beats {
+impl HeartbeatSender {
     async fn beat(self) {
         // Create the channels in this runtime, so that their connections are driven here too.
         let caller = Caller::new(Arc::clone(&self.connect));
@@ -194,7 +194,7 @@ mod tests {
         let children = ProversConfig::new(children, folder.path().to_owned(), 1);
         let route = Arc::new(Route::new(Vec::new()));
         route.follow("nowhere:1");
-        let beats = Beats {
+        let beats = HeartbeatSender {
             worker_id: "w1".to_owned(),
             instance: [0; 16],
             connect: Arc::new(connect),

@@ -16,8 +16,8 @@ use tokio_util::task::TaskTracker;
 use tonic::{Code, Status, Streaming};
 use tracing::Instrument as _;
 
+use super::backoff::Backoff;
 use super::running::{AttemptKey, Ended, Guard};
-use super::waits::Waits;
 use super::{Context, name, run_attempt};
 use crate::Provers;
 use crate::limits::{CALL_TIMEOUT, JOIN_TIMEOUT, STEADY, WARM_ANNOUNCED_MAX};
@@ -32,7 +32,7 @@ pub(super) async fn join_loop(
     attempts: TaskTracker,
     stop: CancellationToken,
 ) {
-    let mut waits = Waits::new();
+    let mut waits = Backoff::new();
     let mut rounds = 0_u32;
     loop {
         let last = tokio::select! {
@@ -61,7 +61,7 @@ pub(super) async fn join_loop(
 async fn round(
     context: &Arc<Context>,
     attempts: &TaskTracker,
-    waits: &mut Waits,
+    waits: &mut Backoff,
     rounds: &mut u32,
 ) -> Status {
     let search = &context.route.search;

@@ -17,10 +17,10 @@ use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status};
 use tracing::Span;
 
+use super::backoff::Backoff;
 use super::caller::Caller;
 use super::route::Route;
 use super::running::{AttemptKey, Ended, Guard, Running};
-use super::waits::Waits;
 use crate::Error;
 use crate::Problem;
 use crate::Stage;
@@ -31,7 +31,7 @@ const STAGES_MAX: usize = 256;
 
 /// A finished attempt.
 #[derive(Debug)]
-pub(super) struct Done {
+pub(super) struct FinishedAttempt {
     pub(super) result: complete_request::Result,
     pub(super) timings: Vec<(Stage, Duration)>,
     /// Its prover's peak resident memory; 0 if unknown.
@@ -134,7 +134,7 @@ impl Reporter {
     pub(super) async fn complete(
         &self,
         guard: &Guard,
-        done: Done,
+        done: FinishedAttempt,
         own_prover: bool,
         processor_ms: u64,
     ) -> bool {
@@ -254,7 +254,7 @@ impl Reporter {
     {
         // Time for a second call: a new leader begins its work on the result again.
         let deadline = Instant::now() + REPORT_TIMEOUT.max(2 * limit);
-        let mut waits = Waits::new();
+        let mut waits = Backoff::new();
         loop {
             // A lost lease stops the retries only between calls. A running call is not cancelled:
             // the lease may be gone because that call was accepted.

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use aureole_store::{Digest, Secret};
 use aureole_worker::child::Kind;
-use aureole_worker::{ChildCommand, Error, Provers, ProversConfig, Sandboxes, Seen};
+use aureole_worker::{ChildCommand, Error, ExitReport, Provers, ProversConfig, Sandboxes};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::sync::oneshot;
 
@@ -239,7 +239,7 @@ async fn a_crash_tells_exit_code_and_last_words_fit_to_be_shown() {
     let last_line = Some("last  [31mword".to_owned());
     assert_eq!(
         *seen,
-        Seen {
+        ExitReport {
             code: Some(3),
             signal: None,
             last_line

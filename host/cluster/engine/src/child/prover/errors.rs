@@ -2,7 +2,7 @@
 
 use aureole_prover::Error;
 
-use super::During;
+use super::ProverStep;
 use crate::message::Reply;
 use crate::problem::clean_problem;
 
@@ -12,7 +12,7 @@ pub(in crate::child) fn malformed(error: &aureole_ir::DecodeError) -> Reply {
 
 /// Converts an error to a reply that blames the circuit or the node. The message of a panic during
 /// a proof is hidden, because it may contain witness values.
-pub(in crate::child) fn refusal(error: &Error, during: During) -> Reply {
+pub(in crate::child) fn refusal(error: &Error, during: ProverStep) -> Reply {
     match error {
         Error::Refused(refusal) => Reply::Refused(clean_problem(refusal.code, refusal)),
         Error::K { .. } => Reply::Refused(clean_problem("ir.k", error)),
@@ -22,7 +22,7 @@ pub(in crate::child) fn refusal(error: &Error, during: During) -> Reply {
             code: "ceremony.missing",
             ..
         } => Reply::Refused(clean_problem(error.code(), error)),
-        Error::Halo2 { .. } | Error::Panicked { .. } if during == During::Keygen => {
+        Error::Halo2 { .. } | Error::Panicked { .. } if during == ProverStep::Keygen => {
             Reply::Refused(clean_problem("circuit.keygen", error))
         }
         Error::Panicked { during, .. } => Reply::Failed {

@@ -9,11 +9,11 @@ use crate::limits::{RETRY_MAX, RETRY_MIN};
 
 /// An endless sequence of pauses.
 #[derive(Debug)]
-pub(super) struct Waits(ExponentialBackoff);
+pub(super) struct Backoff(ExponentialBackoff);
 
-// === impl Waits ===
+// === impl Backoff ===
 
-impl Waits {
+impl Backoff {
     pub(super) fn new() -> Self {
         let waits = ExponentialBuilder::new()
             .with_min_delay(RETRY_MIN)
@@ -40,7 +40,7 @@ mod tests {
 
     #[test]
     fn waits_grow_to_their_limit_and_begin_again() {
-        let mut waits = Waits::new();
+        let mut waits = Backoff::new();
         assert!((RETRY_MIN..=2 * RETRY_MIN).contains(&waits.next()));
         let late = (0..40).map(|_| waits.next()).last();
         assert!(late.is_some_and(|late| (RETRY_MAX..=2 * RETRY_MAX).contains(&late)));

@@ -2,37 +2,37 @@
 
 use aureole_store::Secret;
 
-use crate::lent::{Loan, Memory};
+use crate::lent::{SharedMemory, SharedMemorySlices};
 
 /// A witness that a sandbox made for a prover. A small one is in this process. A large one is in
 /// memory that the two children share and this process never reads.
 #[derive(Debug)]
-pub struct Transit(pub(crate) Held);
+pub struct WitnessHandle(pub(crate) WitnessStorage);
 
 #[derive(Debug)]
-pub(crate) enum Held {
+pub(crate) enum WitnessStorage {
     Here(Secret),
-    Lent(Memory, Loan),
+    Lent(SharedMemory, SharedMemorySlices),
 }
 
 /// A witness as a prover takes it: encoded bytes, or a sandbox's output.
 #[derive(Clone, Copy, Debug)]
-pub enum Witnessed<'a> {
+pub enum WitnessSource<'a> {
     /// The canonical bytes.
     Here(&'a Secret),
     /// A sandbox's output for the prover.
-    Transit(&'a Transit),
+    Handle(&'a WitnessHandle),
 }
 
-// === impl Transit ===
+// === impl WitnessHandle ===
 
-impl Transit {
+impl WitnessHandle {
     /// Bytes of the encoded witness.
     #[must_use]
     pub fn len(&self) -> u64 {
         match &self.0 {
-            Held::Here(witness) => witness.len() as u64,
-            Held::Lent(_, loan) => loan.bytes(),
+            WitnessStorage::Here(witness) => witness.len() as u64,
+            WitnessStorage::Lent(_, loan) => loan.bytes(),
         }
     }
 
@@ -46,42 +46,42 @@ impl Transit {
     /// there continues, and the pages are freed when it has converted the witness. The witness
     /// cannot be given to another prover afterwards.
     pub fn forget(&self) {
-        if let Held::Lent(memory, _) = &self.0 {
+        if let WitnessStorage::Lent(memory, _) = &self.0 {
             memory.clear();
         }
     }
 }
 
-// === impl Witnessed ===
+// === impl WitnessSource ===
 
-impl<'a> Witnessed<'a> {
+impl<'a> WitnessSource<'a> {
     /// The witness's location in shared memory, if it is there, for the request's header.
-    pub(crate) fn loan(self) -> Option<Loan> {
+    pub(crate) fn loan(self) -> Option<SharedMemorySlices> {
         match self {
-            Self::Transit(Transit(Held::Lent(_, loan))) => Some(loan.clone()),
-            Self::Transit(Transit(Held::Here(_))) | Self::Here(_) => None,
+            Self::Handle(WitnessHandle(WitnessStorage::Lent(_, loan))) => Some(loan.clone()),
+            Self::Handle(WitnessHandle(WitnessStorage::Here(_))) | Self::Here(_) => None,
         }
     }
 
     /// The witness's bytes, if they are in this process, to send after the header.
     pub(crate) fn blob(self) -> Option<&'a [u8]> {
         match self {
-            Self::Here(witness) | Self::Transit(Transit(Held::Here(witness))) => {
+            Self::Here(witness) | Self::Handle(WitnessHandle(WitnessStorage::Here(witness))) => {
                 Some(witness.expose())
             }
-            Self::Transit(Transit(Held::Lent(..))) => None,
+            Self::Handle(WitnessHandle(WitnessStorage::Lent(..))) => None,
         }
     }
 }
 
-impl<'a> From<&'a Secret> for Witnessed<'a> {
+impl<'a> From<&'a Secret> for WitnessSource<'a> {
     fn from(witness: &'a Secret) -> Self {
         Self::Here(witness)
     }
 }
 
-impl<'a> From<&'a Transit> for Witnessed<'a> {
-    fn from(transit: &'a Transit) -> Self {
-        Self::Transit(transit)
+impl<'a> From<&'a WitnessHandle> for WitnessSource<'a> {
+    fn from(handle: &'a WitnessHandle) -> Self {
+        Self::Handle(handle)
     }
 }

@@ -4,7 +4,7 @@ use crate::message::Key;
 
 /// Values by key, limited in number and in bytes. The most recently used one is kept whatever its
 /// size.
-pub(super) struct Recent<V> {
+pub(super) struct LruCache<V> {
     count_max: usize,
     bytes_max: u64,
     /// Most recently used last.
@@ -17,9 +17,9 @@ struct Entry<V> {
     bytes: u64,
 }
 
-// === impl Recent ===
+// === impl LruCache ===
 
-impl<V> Recent<V> {
+impl<V> LruCache<V> {
     pub(super) const fn new(count_max: usize, bytes_max: u64) -> Self {
         Self {
             count_max,
@@ -58,38 +58,38 @@ mod tests {
         Key([number; 32])
     }
 
-    fn kept(recent: &Recent<u8>) -> Vec<u8> {
-        recent.entries.iter().map(|entry| entry.value).collect()
+    fn kept(cache: &LruCache<u8>) -> Vec<u8> {
+        cache.entries.iter().map(|entry| entry.value).collect()
     }
 
     #[test]
     fn what_was_not_used_for_longest_makes_room_for_bytes() {
-        let mut recent = Recent::new(8, 100);
+        let mut cache = LruCache::new(8, 100);
         for number in 1..=3 {
-            recent.put(key(number), number, 30);
+            cache.put(key(number), number, 30);
         }
-        assert_eq!(recent.get(key(1)).copied(), Some(1));
-        recent.put(key(4), 4, 40);
-        assert_eq!(kept(&recent), [3, 1, 4]);
-        assert_eq!(recent.get(key(2)), None);
+        assert_eq!(cache.get(key(1)).copied(), Some(1));
+        cache.put(key(4), 4, 40);
+        assert_eq!(kept(&cache), [3, 1, 4]);
+        assert_eq!(cache.get(key(2)), None);
     }
 
     #[test]
     fn what_is_larger_than_all_room_is_kept_alone() {
-        let mut recent = Recent::new(8, 100);
-        recent.put(key(1), 1, 1);
-        recent.put(key(2), 2, u64::MAX);
-        assert_eq!(kept(&recent), [2]);
-        recent.put(key(3), 3, 1);
-        assert_eq!(kept(&recent), [3]);
+        let mut cache = LruCache::new(8, 100);
+        cache.put(key(1), 1, 1);
+        cache.put(key(2), 2, u64::MAX);
+        assert_eq!(kept(&cache), [2]);
+        cache.put(key(3), 3, 1);
+        assert_eq!(kept(&cache), [3]);
     }
 
     #[test]
     fn there_are_no_more_than_so_many_however_small() {
-        let mut recent = Recent::new(2, 100);
+        let mut cache = LruCache::new(2, 100);
         for number in 1..=3 {
-            recent.put(key(number), number, 0);
+            cache.put(key(number), number, 0);
         }
-        assert_eq!(kept(&recent), [2, 3]);
+        assert_eq!(kept(&cache), [2, 3]);
     }
 }

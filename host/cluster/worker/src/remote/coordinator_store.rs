@@ -18,7 +18,7 @@ use crate::limits::{BLOB_CALL_TIMEOUT, BLOB_PUT_TIMEOUT, BREAKER_CALLS, BREAKER_
 
 /// One coordinator. Cheap to clone; clones share the breaker.
 #[derive(Clone)]
-pub(super) struct Home {
+pub(super) struct CoordinatorStore {
     address: String,
     client: BlobsClient<Channel>,
     direct: DirectClient<Channel>,
@@ -26,9 +26,9 @@ pub(super) struct Home {
     breaker: AsyncRecloser,
 }
 
-// === impl Home ===
+// === impl CoordinatorStore ===
 
-impl Home {
+impl CoordinatorStore {
     pub(super) fn new(address: String, channel: Channel) -> Self {
         let breaker = Recloser::custom()
             .error_rate(0.5)
@@ -112,7 +112,7 @@ impl Home {
 }
 
 #[async_trait]
-impl Holder for Home {
+impl Holder for CoordinatorStore {
     fn name(&self) -> String {
         format!("coordinator {}", self.address)
     }
@@ -145,9 +145,9 @@ impl Holder for Home {
     }
 }
 
-impl fmt::Debug for Home {
+impl fmt::Debug for CoordinatorStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Home")
+        f.debug_struct("CoordinatorStore")
             .field("address", &self.address)
             .finish_non_exhaustive()
     }
