@@ -65,7 +65,7 @@ use aureole_coordinator::{Coordinator, ProposeError};
 use aureole_ledger::{CircuitId, Command, Digest, Outcome, Refusal, TaskId};
 use aureole_store::{ArchiveError, Depot, DepotError, SharedBlobs};
 use aureole_verbs::{Asker, Caller, Perform, Verb};
-use aureole_webhooks::Courier;
+use aureole_webhooks::Dispatcher;
 
 use crate::documents::Documents;
 use crate::history::{History, UnusableArchive};
@@ -118,7 +118,7 @@ pub struct Parts {
     statements: statements::Statements,
     intake: Arc<intake::Intake>,
     /// Sends webhook events. Unset if webhooks are off.
-    courier: OnceLock<Courier>,
+    dispatcher: OnceLock<Dispatcher>,
     /// Unset in a build without Midnight.
     midnight_params: OnceLock<ceremonies::ParamsSource>,
     /// A lock for each submission in progress, by the id that its task will have.
@@ -195,7 +195,7 @@ impl Desk {
             setups: downloads::Setups::default(),
             statements: statements::Statements::default(),
             intake: Arc::default(),
-            courier: OnceLock::new(),
+            dispatcher: OnceLock::new(),
             midnight_params: OnceLock::new(),
             submitting: Mutex::default(),
             uses: Mutex::default(),

@@ -1,4 +1,4 @@
-//! Connects the ledger's pending webhook events to the courier, which sends them.
+//! Connects the ledger's pending webhook events to the dispatcher, which sends them.
 //!
 //! Only the leader delivers. An event is rebuilt from the task's record for each attempt, so
 //! nothing is stored twice. It reports the task's outcome and never contains an input.
@@ -12,7 +12,7 @@ use aureole_ledger::commands::{ChangeWebhook, SettleDelivery};
 use aureole_ledger::{
     Digest, Millis, Outcome, Refusal, Settlement, TaskId, WebhookChange, WebhookId,
 };
-use aureole_webhooks::{Courier, Endpoint, Outbox, Parcel, Unsent, limits};
+use aureole_webhooks::{Dispatcher, Endpoint, Outbox, Payload, PayloadError, limits};
 use serde_json::{Map, Value};
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
@@ -38,11 +38,11 @@ const EVENT_FIELDS: [&str; 10] = [
     "proof",
 ];
 
-/// Gives the courier the ledger's pending events, and records the results.
+/// Gives the dispatcher the ledger's pending events, and records the results.
 #[derive(Debug)]
 pub struct LedgerOutbox {
     coordinator: Coordinator,
-    /// Weak, to avoid a cycle: the desk holds the courier, which holds this outbox.
+    /// Weak, to avoid a cycle: the desk holds the dispatcher, which holds this outbox.
     desk: Weak<Parts>,
 }
 
@@ -78,24 +78,26 @@ impl Outbox for LedgerOutbox {
         presides.then(|| self.coordinator.read(endpoints))
     }
 
-    async fn parcel(&self, webhook: WebhookId, task: TaskId) -> Result<Parcel, Unsent> {
-        let closing = || Unsent::Later("the node is stopping".to_owned());
+    async fn payload(&self, webhook: WebhookId, task: TaskId) -> Result<Payload, PayloadError> {
+        let closing = || PayloadError::Later("the node is stopping".to_owned());
         let desk = Desk::upgrade(&self.desk).ok_or_else(closing)?;
         let public_inputs = self
             .coordinator
             .read(|state| Some(state.webhook(&webhook)?.public_inputs))
-            .ok_or(Unsent::Forgotten)?;
+            .ok_or(PayloadError::Forgotten)?;
         let view = desk.ended_task(task).await.map_err(|problem| {
             if problem.is(aureole_api::codes::task::UNKNOWN) {
-                Unsent::Forgotten
+                PayloadError::Forgotten
             } else {
-                Unsent::Later(problem.to_string())
+                PayloadError::Later(problem.to_string())
             }
         })?;
         let event = event_of(&view, public_inputs);
-        let event = event.ok_or_else(|| Unsent::Later("the task has not ended".to_owned()))?;
-        let body = serde_json::to_vec(&event).map_err(|error| Unsent::Later(error.to_string()))?;
-        Ok(Parcel {
+        let event =
+            event.ok_or_else(|| PayloadError::Later("the task has not ended".to_owned()))?;
+        let body =
+            serde_json::to_vec(&event).map_err(|error| PayloadError::Later(error.to_string()))?;
+        Ok(Payload {
             id: event_id(&webhook, &task),
             body: body.into(),
             keys: desk.signing_keys(&webhook),
@@ -151,17 +153,17 @@ impl Outbox for LedgerOutbox {
 }
 
 /// Delivers events until `stop` is cancelled.
-pub async fn run(coordinator: Coordinator, courier: Courier, stop: CancellationToken) {
-    let delivering = courier.run(stop.clone());
+pub async fn run(coordinator: Coordinator, dispatcher: Dispatcher, stop: CancellationToken) {
+    let delivering = dispatcher.run(stop.clone());
     let queued = || coordinator.read(aureole_ledger::State::queued_events);
-    let hinting = hint(coordinator.subscribe(), queued, || courier.wake());
+    let hinting = hint(coordinator.subscribe(), queued, || dispatcher.wake());
     tokio::select! {
         () = delivering => {}
         () = hinting => {}
     }
 }
 
-/// Wakes the courier when a new event is queued, at most once every [`limits::HINTS_APART`]. Events
+/// Wakes the dispatcher when a new event is queued, at most once every [`limits::HINTS_APART`]. Events
 /// that are merely pending do not wake it: while one receiver is down, there always are some.
 async fn hint(mut changes: Receiver<Event>, queued: impl Fn() -> u64, wake: impl Fn()) {
     let mut known = None;
@@ -173,7 +175,7 @@ async fn hint(mut changes: Receiver<Event>, queued: impl Fn() -> u64, wake: impl
         }
         match changes.recv().await {
             Ok(_) | Err(RecvError::Lagged(_)) => {}
-            // The courier also polls on its own.
+            // The dispatcher also polls on its own.
             Err(RecvError::Closed) => return std::future::pending().await,
         }
     }

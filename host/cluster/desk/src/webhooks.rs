@@ -12,7 +12,7 @@ use aureole_verbs::{
     RotateWebhookSecret, TestWebhook, Verb,
 };
 use aureole_webhooks::limits::{ANSWER_END_MAX, ATTEMPT_MAX};
-use aureole_webhooks::{Courier, Denied, Letter, Progress, SendError, SigningKey};
+use aureole_webhooks::{Denied, Dispatcher, Notification, Progress, SendError, SigningKey};
 use tokio::time::Instant;
 
 use super::{Desk, Handle, no_history, storage, tasks::unarchived};
@@ -35,11 +35,11 @@ impl Handle<CreateWebhook> for Desk {
         caller: &Caller,
         CreateWebhook { fresh, request }: CreateWebhook,
     ) -> Result<rest::Webhook, Problem> {
-        let courier = self.courier()?;
+        let dispatcher = self.dispatcher()?;
         let id = self.webhook_id(caller, fresh, request.idempotency_key.as_deref());
         // Check the limit first, so that a tenant at its limit causes no DNS lookup.
         self.admit_webhook(caller, id)?;
-        let checked = courier.check(&caller.tenant, &request.url).await;
+        let checked = dispatcher.check(&caller.tenant, &request.url).await;
         checked.map_err(|denied| denied_problem(&denied))?;
         let webhook = WebhookRecord {
             id,
@@ -95,7 +95,7 @@ impl Handle<TestWebhook> for Desk {
         caller: &Caller,
         TestWebhook { webhook: id }: TestWebhook,
     ) -> Result<rest::WebhookTest, Problem> {
-        let courier = self.courier()?;
+        let dispatcher = self.dispatcher()?;
         let (url, status) = self.coordinator.read(|state| {
             let url = owned(state, caller, id)?.url.clone();
             Ok::<_, Problem>((url, state.webhook_status(&id)))
@@ -107,13 +107,13 @@ impl Handle<TestWebhook> for Desk {
             tracing::error!(%error, "cannot generate a random id");
             Problem::new(codes::node::INTERNAL, "cannot generate a random id")
         })?;
-        let letter = Letter {
+        let notification = Notification {
             id: &format!("evt_{}", hex::encode(name)),
             body: body.into(),
             keys: &self.signing_keys(&id),
         };
         let begun = Instant::now();
-        let sent = courier.test(&caller.tenant, &url, &letter).await;
+        let sent = dispatcher.test(&caller.tenant, &url, &notification).await;
         let took_ms = u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX);
         let (answer, failure) = match sent {
             Ok(answer) => {
@@ -121,7 +121,7 @@ impl Handle<TestWebhook> for Desk {
                     self.change_webhook(caller, id, WebhookChange::Enable)
                         .await?;
                 }
-                courier.recovered(id);
+                dispatcher.recovered(id);
                 (Some(answer), None)
             }
             Err(SendError::Denied(denied @ Denied::Busy { .. })) => {
@@ -185,7 +185,7 @@ impl Handle<ReplayDelivery> for Desk {
         caller: &Caller,
         ReplayDelivery { webhook, task }: ReplayDelivery,
     ) -> Result<rest::Delivery, Problem> {
-        let courier = self.courier()?;
+        let dispatcher = self.dispatcher()?;
         let command = commands::ReplayDelivery {
             webhook,
             tenant: caller.tenant.clone(),
@@ -193,7 +193,7 @@ impl Handle<ReplayDelivery> for Desk {
             now: self.coordinator.now(),
         };
         let _ = self.propose(command).await?;
-        courier.again(webhook, task);
+        dispatcher.again(webhook, task);
         self.coordinator.read(|state| {
             let delivery = state.delivery(&webhook, &task);
             let held = state.webhook_status(&webhook).disabled_at.is_some();
@@ -209,10 +209,10 @@ impl Handle<ReplayDelivery> for Desk {
 }
 
 impl Desk {
-    /// Gives the desk its courier. Without one, webhooks are off.
-    pub fn deliver_by(&self, courier: Courier) {
+    /// Gives the desk its dispatcher. Without one, webhooks are off.
+    pub fn deliver_by(&self, dispatcher: Dispatcher) {
         // Set once, when the desk opens.
-        drop(self.courier.set(courier));
+        drop(self.dispatcher.set(dispatcher));
     }
 
     /// Returns the keys that sign a webhook's events, newest first. For a while after a rotation
@@ -304,12 +304,12 @@ impl Desk {
         unarchived(&archived.ok_or_else(unknown)?)
     }
 
-    fn courier(&self) -> Result<&Courier, Problem> {
+    fn dispatcher(&self) -> Result<&Dispatcher, Problem> {
         let off = || {
             let detail = "this node is not configured to send events: see webhooks.enabled";
             Problem::new(codes::webhook::OFF, detail)
         };
-        self.courier.get().ok_or_else(off)
+        self.dispatcher.get().ok_or_else(off)
     }
 
     /// Builds a delivery's document. A delivery that is held for a disabled webhook has no next
@@ -321,8 +321,8 @@ impl Desk {
         delivery: &Delivery,
         held: bool,
     ) -> rest::Delivery {
-        let progress = self.courier.get().filter(|_| delivery.is_pending());
-        let progress = progress.and_then(|courier| courier.progress(webhook, task));
+        let progress = self.dispatcher.get().filter(|_| delivery.is_pending());
+        let progress = progress.and_then(|dispatcher| dispatcher.progress(webhook, task));
         let view = delivery_view(webhook, task, delivery, progress);
         let next_attempt_at = view.next_attempt_at.filter(|_| !held);
         rest::Delivery {

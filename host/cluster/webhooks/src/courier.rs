@@ -22,10 +22,10 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::guard::Denied;
 use crate::journal::{Attempt, Journal, Progress};
-use crate::limits::{FLIGHTS_MAX, FLIGHTS_OF_ENDPOINT_MAX, ROUND, TRIALS_MAX, TRIED_MIN};
+use crate::limits::{IN_FLIGHT_MAX, IN_FLIGHT_PER_ENDPOINT_MAX, ROUND, TRIALS_MAX, TRIED_MIN};
 use crate::permits::{Permit, Permits};
 use crate::schedule::Schedule;
-use crate::send::{Letter, SendError, Sender};
+use crate::send::{Notification, SendError, Sender};
 use crate::sign::SigningKey;
 
 /// What a receiver answers that wants no more events.
@@ -41,9 +41,9 @@ pub trait Outbox: Send + Sync + 'static {
     /// What is sent for an event. Gives the same bytes each time.
     ///
     /// # Errors
-    /// [`Unsent::Forgotten`] when there is nothing to tell any more, [`Unsent::Later`] when it cannot
+    /// [`PayloadError::Forgotten`] when there is nothing to tell any more, [`PayloadError::Later`] when it cannot
     /// be read now.
-    async fn parcel(&self, webhook: WebhookId, task: TaskId) -> Result<Parcel, Unsent>;
+    async fn payload(&self, webhook: WebhookId, task: TaskId) -> Result<Payload, PayloadError>;
 
     /// Disables a receiver that says it is gone: its events are held from then on. Durable when it returns.
     ///
@@ -84,7 +84,7 @@ pub struct Endpoint {
 
 /// An event as it is sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Parcel {
+pub struct Payload {
     /// Names the event over all attempts.
     pub id: String,
     /// JSON.
@@ -95,7 +95,7 @@ pub struct Parcel {
 
 /// Why an event cannot be sent.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-pub enum Unsent {
+pub enum PayloadError {
     /// The task is no longer known.
     #[error("the task is no longer known")]
     Forgotten,
@@ -106,7 +106,7 @@ pub enum Unsent {
 
 /// Delivers. Cheap to clone; clones share everything.
 #[derive(Clone)]
-pub struct Courier {
+pub struct Dispatcher {
     shared: Arc<Shared>,
 }
 
@@ -120,19 +120,19 @@ struct Shared {
     trials: Permits,
 }
 
-/// Attempts in the air.
+/// Attempts in flight.
 #[derive(Default)]
-struct Flights {
+struct InFlight {
     set: JoinSet<(WebhookId, TaskId)>,
     of: BTreeMap<WebhookId, BTreeSet<TaskId>>,
     /// Counts the rounds, so that no webhook is always served first.
     turn: usize,
 }
 
-// === impl Courier ===
+// === impl Dispatcher ===
 
-impl Courier {
-    /// A courier; it delivers while [`Courier::run`] runs.
+impl Dispatcher {
+    /// A dispatcher; it delivers while [`Dispatcher::run`] runs.
     pub fn new(outbox: Arc<dyn Outbox>, sender: Sender, schedule: Schedule) -> Self {
         Self {
             shared: Arc::new(Shared {
@@ -163,10 +163,10 @@ impl Courier {
         &self,
         tenant: &TenantId,
         url: &str,
-        letter: &Letter<'_>,
+        notification: &Notification<'_>,
     ) -> Result<u16, SendError> {
         let _permit = self.shared.trial(tenant)?;
-        self.shared.sender.of(tenant).send(url, letter).await
+        self.shared.sender.of(tenant).send(url, notification).await
     }
 
     /// Hints that there may be more to deliver.
@@ -193,20 +193,20 @@ impl Courier {
 
     /// Delivers until told to stop; attempts in the air are dropped then, their events stay pending.
     pub async fn run(&self, stop: CancellationToken) {
-        let mut flights = Flights::default();
+        let mut in_flight = InFlight::default();
         loop {
-            let next = self.dispatch(&mut flights);
+            let next = self.dispatch(&mut in_flight);
             tokio::select! {
                 () = stop.cancelled() => return,
                 () = self.shared.wake.notified() => {}
                 () = sleep_until(next) => {}
-                Some(landed) = flights.set.join_next() => flights.landed(&landed),
+                Some(finished) = in_flight.set.join_next() => in_flight.finished(&finished),
             }
         }
     }
 
     /// Starts every attempt that is due and has room; says when to look again.
-    fn dispatch(&self, flights: &mut Flights) -> Instant {
+    fn dispatch(&self, in_flight: &mut InFlight) -> Instant {
         let shared = &self.shared;
         let now = Instant::now();
         let mut next = now.checked_add(ROUND).unwrap_or(now);
@@ -217,20 +217,20 @@ impl Courier {
         shared.journal().keep(now, |webhook| {
             endpoints.iter().any(|at| at.webhook == *webhook)
         });
-        flights.turn = flights.turn.wrapping_add(1);
-        let first = flights.turn.checked_rem(endpoints.len()).unwrap_or(0);
+        in_flight.turn = in_flight.turn.wrapping_add(1);
+        let first = in_flight.turn.checked_rem(endpoints.len()).unwrap_or(0);
         endpoints.rotate_left(first);
         let today = shared.outbox.now();
         for endpoint in endpoints {
             for event in &endpoint.events {
-                if flights.holds(endpoint.webhook, event.task) {
+                if in_flight.holds(endpoint.webhook, event.task) {
                     continue;
                 }
                 if self.is_over(&endpoint, event, today) {
-                    if !flights.has_room(endpoint.webhook, false) {
+                    if !in_flight.has_room(endpoint.webhook, false) {
                         break;
                     }
-                    flights.launch(endpoint.webhook, event.task, {
+                    in_flight.launch(endpoint.webhook, event.task, {
                         let (shared, webhook, task) =
                             (Arc::clone(shared), endpoint.webhook, event.task);
                         async move { shared.give_up(webhook, task, None).await }
@@ -250,10 +250,10 @@ impl Courier {
                     next = next.min(due);
                     continue;
                 }
-                if !flights.has_room(endpoint.webhook, failing) {
+                if !in_flight.has_room(endpoint.webhook, failing) {
                     break;
                 }
-                flights.launch(endpoint.webhook, event.task, {
+                in_flight.launch(endpoint.webhook, event.task, {
                     let (shared, url) = (Arc::clone(shared), endpoint.url.clone());
                     let (webhook, task) = (endpoint.webhook, event.task);
                     let sender = shared.sender.of(&endpoint.tenant);
@@ -278,9 +278,9 @@ impl Courier {
     }
 }
 
-impl fmt::Debug for Courier {
+impl fmt::Debug for Dispatcher {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Courier").finish_non_exhaustive()
+        f.debug_struct("Dispatcher").finish_non_exhaustive()
     }
 }
 
@@ -299,12 +299,12 @@ impl Shared {
     }
 
     async fn deliver(&self, sender: &Sender, webhook: WebhookId, task: TaskId, url: &str) {
-        let parcel = match self.outbox.parcel(webhook, task).await {
-            Ok(parcel) => parcel,
-            Err(Unsent::Forgotten) => {
+        let payload = match self.outbox.payload(webhook, task).await {
+            Ok(payload) => payload,
+            Err(PayloadError::Forgotten) => {
                 return self.give_up(webhook, task, Some(Failure::Forgotten)).await;
             }
-            Err(Unsent::Later(reason)) => {
+            Err(PayloadError::Later(reason)) => {
                 tracing::warn!(%webhook, %task, reason,
                     "a webhook event could not be prepared; trying again later");
                 // Not the receiver's fault, but it is tried again like one.
@@ -312,12 +312,12 @@ impl Shared {
             }
         };
         let begun = Instant::now();
-        let letter = Letter {
-            id: &parcel.id,
-            body: parcel.body,
-            keys: &parcel.keys,
+        let notification = Notification {
+            id: &payload.id,
+            body: payload.body,
+            keys: &payload.keys,
         };
-        match sender.send(url, &letter).await {
+        match sender.send(url, &notification).await {
             Ok(status) => self.delivered(webhook, task, status).await,
             Err(error) => {
                 tracing::info!(
@@ -424,18 +424,22 @@ impl Shared {
     }
 }
 
-// === impl Flights ===
+// === impl InFlight ===
 
-impl Flights {
+impl InFlight {
     fn holds(&self, webhook: WebhookId, task: TaskId) -> bool {
         let of = self.of.get(&webhook);
         of.is_some_and(|tasks| tasks.contains(&task))
     }
 
     fn has_room(&self, webhook: WebhookId, failing: bool) -> bool {
-        let most = if failing { 1 } else { FLIGHTS_OF_ENDPOINT_MAX };
-        let in_air = self.of.get(&webhook).map_or(0, BTreeSet::len);
-        in_air < most && self.set.len() < FLIGHTS_MAX
+        let most = if failing {
+            1
+        } else {
+            IN_FLIGHT_PER_ENDPOINT_MAX
+        };
+        let running = self.of.get(&webhook).map_or(0, BTreeSet::len);
+        running < most && self.set.len() < IN_FLIGHT_MAX
     }
 
     fn launch(
@@ -446,7 +450,7 @@ impl Flights {
     ) {
         self.of.entry(webhook).or_default().insert(task);
         self.set.spawn(async move {
-            // A flight lands whatever happens in it, or its event would never be tried again.
+            // An attempt must report its end whatever happens, or its event would never be tried again.
             let attempt = AbortOnDropHandle::new(tokio::spawn(attempt));
             if let Err(error) = attempt.await {
                 tracing::error!(%error, "sending a webhook event ended unexpectedly");
@@ -455,8 +459,8 @@ impl Flights {
         });
     }
 
-    fn landed(&mut self, landed: &Result<(WebhookId, TaskId), tokio::task::JoinError>) {
-        let Ok((webhook, task)) = landed else {
+    fn finished(&mut self, finished: &Result<(WebhookId, TaskId), tokio::task::JoinError>) {
+        let Ok((webhook, task)) = finished else {
             return;
         };
         if let Some(tasks) = self.of.get_mut(webhook) {

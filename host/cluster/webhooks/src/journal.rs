@@ -45,14 +45,14 @@ struct Receiver {
     failing_since: Option<Instant>,
     /// Nothing is attempted before.
     paused_until: Option<Instant>,
-    events: BTreeMap<TaskId, Tried>,
+    events: BTreeMap<TaskId, RetryState>,
     /// What the last attempt met.
     last: Option<Failure>,
 }
 
 /// An event that was attempted in vain.
 #[derive(Clone, Copy, Debug)]
-struct Tried {
+struct RetryState {
     progress: Progress,
     /// When the first attempt failed.
     since: Instant,
@@ -124,7 +124,7 @@ impl Journal {
             last: attempt,
             next_at: attempt.at.saturating_add(millis),
         };
-        let tried = Tried {
+        let tried = RetryState {
             progress,
             since,
             due,

@@ -42,12 +42,12 @@ pub const URL_BYTES_MAX: usize = 1024;
 /// Ports that may be connected to unless the configuration says otherwise.
 pub const PORTS: [u16; 2] = [443, 8443];
 
-/// Attempts in the air to one receiver that answers well; one that failed last gets one at a time.
-pub const FLIGHTS_OF_ENDPOINT_MAX: usize = 4;
+/// Attempts in flight to one receiver that answers well; one that failed last gets one at a time.
+pub const IN_FLIGHT_PER_ENDPOINT_MAX: usize = 4;
 
-/// Attempts in the air in all, each with a socket. A receiver that is silent holds one for `ATTEMPT_MAX` and
+/// Attempts in flight in all, each with a socket. A receiver that is silent holds one for `ATTEMPT_MAX` and
 /// then waits, so that as many silent ones at once delay the others by that time, once.
-pub const FLIGHTS_MAX: usize = 256;
+pub const IN_FLIGHT_MAX: usize = 256;
 
 /// Events of one receiver that are looked at when something is to be sent; the oldest first.
 pub const LOOKAHEAD: usize = 256;
@@ -73,7 +73,7 @@ pub const RETRY_AFTER_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 /// receiver or the database of history may take an hour longer to come back than the cluster.
 pub const TRIED_MIN: Duration = Duration::from_secs(60 * 60);
 
-/// The minimum time between two notifications of new events, because each makes the courier read
+/// The minimum time between two wake-ups for new events, because each makes the dispatcher read
 /// all waiting events. The delay of a fiftieth of a second is not noticeable.
 pub const HINTS_APART: Duration = Duration::from_millis(20);
 

@@ -48,7 +48,7 @@ pub struct Sender {
 
 /// What is sent.
 #[derive(Clone, Debug)]
-pub struct Letter<'a> {
+pub struct Notification<'a> {
     /// Names the event over all attempts; holds no full stop.
     pub id: &'a str,
     /// JSON.
@@ -187,10 +187,10 @@ impl Sender {
     /// Makes one attempt; answers with the status of a success.
     ///
     /// # Errors
-    /// [`SendError`]. Whether the receiver has the letter is certain only for a success.
-    pub async fn send(&self, url: &str, letter: &Letter<'_>) -> Result<u16, SendError> {
+    /// [`SendError`]. Whether the receiver has the notification is certain only for a success.
+    pub async fn send(&self, url: &str, notification: &Notification<'_>) -> Result<u16, SendError> {
         let limit = self.patience;
-        let attempt = tokio::time::timeout(limit, self.attempt(url, letter)).await;
+        let attempt = tokio::time::timeout(limit, self.attempt(url, notification)).await;
         let (response, _connection) = attempt.map_err(|_| SendError::Timeout { limit })??;
         let status = response.status();
         let retry_after = response.headers().get(RETRY_AFTER).and_then(retry_after);
@@ -207,11 +207,15 @@ impl Sender {
         }
     }
 
-    async fn attempt(&self, url: &str, letter: &Letter<'_>) -> Result<Answer, SendError> {
+    async fn attempt(
+        &self,
+        url: &str,
+        notification: &Notification<'_>,
+    ) -> Result<Answer, SendError> {
         let target = self.rules.target(url)?;
         let addresses = self.look_up(&target).await?;
         let stream = connect(&addresses, target.port).await?;
-        let request = request(&target, letter)?;
+        let request = request(&target, notification)?;
         if !target.tls {
             return post(stream, request).await;
         }
@@ -312,7 +316,10 @@ fn server_name(host: &Host<String>) -> Result<ServerName<'static>, SendError> {
     })
 }
 
-fn request(target: &Target, letter: &Letter<'_>) -> Result<Request<Full<Bytes>>, SendError> {
+fn request(
+    target: &Target,
+    notification: &Notification<'_>,
+) -> Result<Request<Full<Bytes>>, SendError> {
     let path = match target.url.query() {
         Some(query) => format!("{}?{query}", target.url.path()),
         None => target.url.path().to_owned(),
@@ -322,7 +329,12 @@ fn request(target: &Target, letter: &Letter<'_>) -> Result<Request<Full<Bytes>>,
         None => target.host.to_string(),
     };
     let seconds = wall_seconds();
-    let signature = SigningKey::sign_with(letter.keys, letter.id, seconds, &letter.body);
+    let signature = SigningKey::sign_with(
+        notification.keys,
+        notification.id,
+        seconds,
+        &notification.body,
+    );
     let request = Request::post(path)
         .header(HOST, host)
         .header(CONTENT_TYPE, "application/json")
@@ -331,10 +343,10 @@ fn request(target: &Target, letter: &Letter<'_>) -> Result<Request<Full<Bytes>>,
             concat!("aureole-webhooks/", env!("CARGO_PKG_VERSION")),
         )
         .header(CONNECTION, "close")
-        .header("webhook-id", letter.id)
+        .header("webhook-id", notification.id)
         .header("webhook-timestamp", seconds)
         .header("webhook-signature", signature)
-        .body(Full::new(letter.body.clone()));
+        .body(Full::new(notification.body.clone()));
     request.map_err(|error| {
         SendError::Denied(Denied::NoUrl {
             reason: error.to_string(),

@@ -17,7 +17,7 @@ use aureole_coordinator::{Coordinator, SystemClock};
 use aureole_receipts::SignerKey;
 use aureole_store::{ArchivePlace, Cache, Depot, DepotConfig, InputVault, SharedBlobs};
 use aureole_telemetry::Meters;
-use aureole_webhooks::{Courier, Sender, SystemResolver};
+use aureole_webhooks::{Dispatcher, Sender, SystemResolver};
 use aureole_worker_engine::{Provers, ProversConfig, Sandboxes};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
@@ -242,9 +242,9 @@ impl Member {
             webhooks.authorities.as_deref(),
         )?;
         let office = Arc::new(LedgerOutbox::new(self.coordinator.clone(), desk));
-        let courier = Courier::new(office, sender, webhooks.schedule());
-        desk.deliver_by(courier.clone());
-        let delivering = post::run(self.coordinator.clone(), courier, stop.clone());
+        let dispatcher = Dispatcher::new(office, sender, webhooks.schedule());
+        desk.deliver_by(dispatcher.clone());
+        let delivering = post::run(self.coordinator.clone(), dispatcher, stop.clone());
         Ok(Some(tokio::spawn(delivering)))
     }
 

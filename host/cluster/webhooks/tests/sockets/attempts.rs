@@ -4,15 +4,17 @@
 use std::time::{Duration, Instant};
 
 use aureole_ledger::Failure;
-use aureole_webhooks::{Denied, Letter, Rules, SendError, Sender, SigningKey, SystemResolver};
+use aureole_webhooks::{
+    Denied, Notification, Rules, SendError, Sender, SigningKey, SystemResolver,
+};
 use std::sync::Arc;
 use tokio::io::AsyncWriteExt as _;
 use tokio::sync::oneshot;
 
 use crate::kit::{KEY, PATIENCE, Receiver, ScriptedResolver, rules, sender};
 
-fn letter() -> Letter<'static> {
-    Letter {
+fn notification() -> Notification<'static> {
+    Notification {
         id: "evt_1",
         body: "{\"a\":1}".into(),
         keys: &[KEY],
@@ -21,7 +23,7 @@ fn letter() -> Letter<'static> {
 
 async fn send(receiver: &Receiver) -> Result<u16, SendError> {
     let sender = sender(rules(&[receiver]));
-    sender.send(&receiver.url(), &letter()).await
+    sender.send(&receiver.url(), &notification()).await
 }
 
 #[tokio::test]
@@ -51,12 +53,12 @@ async fn a_letter_arrives_signed_with_nothing_else() {
 async fn a_letter_that_two_keys_sign_is_good_for_either() {
     let receiver = Receiver::good().await;
     let keys = [SigningKey::from_bytes([1; 32]), KEY];
-    let letter = Letter {
+    let notification = Notification {
         keys: &keys,
-        ..letter()
+        ..notification()
     };
     let sender = sender(rules(&[&receiver]));
-    sender.send(&receiver.url(), &letter).await.unwrap();
+    sender.send(&receiver.url(), &notification).await.unwrap();
     let got = receiver.until(|got| got.len() == 1).await.remove(0);
     assert!(keys.iter().all(|key| got.is_signed(key)));
     assert!(!got.is_signed(&SigningKey::from_bytes([2; 32])));
@@ -71,7 +73,10 @@ async fn a_redirect_is_an_answer_and_is_not_followed() {
     );
     let receiver = Receiver::answering(location.leak()).await;
     let sender = sender(rules(&[&receiver, &inner]));
-    let error = sender.send(&receiver.url(), &letter()).await.unwrap_err();
+    let error = sender
+        .send(&receiver.url(), &notification())
+        .await
+        .unwrap_err();
     assert_eq!(error.failure(), Failure::Status(307));
     assert_eq!(inner.connections(), 0);
 }
@@ -149,7 +154,7 @@ async fn nobody_there_is_said() {
     drop(receiver);
     let failure = loop {
         // The port is free a moment after its owner is told to go.
-        match sender(rules.clone()).send(&url, &letter()).await {
+        match sender(rules.clone()).send(&url, &notification()).await {
             Err(error) if error.failure() == Failure::Connect => break error.failure(),
             _ => tokio::task::yield_now().await,
         }
@@ -169,7 +174,7 @@ async fn a_name_that_leads_inside_after_it_was_checked_is_not_connected_to() {
     let sender = Sender::new(rules, resolver.clone(), None).unwrap();
     let url = format!("https://rebound.example:{}/", receiver.address.port());
     sender.check(&url).await.unwrap();
-    let error = sender.send(&url, &letter()).await.unwrap_err();
+    let error = sender.send(&url, &notification()).await.unwrap_err();
     assert!(
         matches!(error, SendError::Denied(Denied::Address { .. })),
         "{error}"
@@ -190,7 +195,7 @@ async fn a_name_is_looked_up_once_and_what_it_led_to_is_connected_to() {
     let resolver = ScriptedResolver::new(&["127.0.0.1", "127.9.9.9"]);
     let sender = Sender::new(rules(&[&receiver]), resolver.clone(), None).unwrap();
     let url = format!("http://hooks.internal:{}/", receiver.address.port());
-    assert_eq!(sender.send(&url, &letter()).await.unwrap(), 204);
+    assert_eq!(sender.send(&url, &notification()).await.unwrap(), 204);
     let got = receiver.until(|got| got.len() == 1).await.remove(0);
     assert!(got.fields["host"].starts_with("hooks.internal:"));
     assert_eq!(resolver.asked.lock().unwrap().len(), 1);
@@ -201,7 +206,9 @@ async fn a_name_that_leads_nowhere_is_said_when_it_is_checked_and_when_it_is_use
     let sender = Sender::new(Rules::default(), ScriptedResolver::new(&[]), None).unwrap();
     let denied = sender.check("https://nowhere.example/").await.unwrap_err();
     assert_eq!(denied, Denied::Nowhere);
-    let error = sender.send("https://nowhere.example/", &letter()).await;
+    let error = sender
+        .send("https://nowhere.example/", &notification())
+        .await;
     assert_eq!(error.unwrap_err().failure(), Failure::Unresolved);
 }
 
@@ -209,7 +216,7 @@ async fn a_name_that_leads_nowhere_is_said_when_it_is_checked_and_when_it_is_use
 async fn the_machines_own_names_lead_inside() {
     let resolver = Arc::new(SystemResolver::default());
     let sender = Sender::new(Rules::default(), resolver, None).unwrap();
-    let error = sender.send("https://localhost/", &letter()).await;
+    let error = sender.send("https://localhost/", &notification()).await;
     let error = error.unwrap_err();
     assert!(
         matches!(error, SendError::Denied(Denied::Address { .. })),

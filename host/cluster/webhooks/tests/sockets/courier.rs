@@ -12,7 +12,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use aureole_ledger::{Failure, Settlement, TaskId, TenantId};
 use aureole_webhooks::limits::TRIALS_MAX;
-use aureole_webhooks::{Courier, Denied, Letter, Resolve, ResolveError, Rules, SendError, Sender};
+use aureole_webhooks::{
+    Denied, Dispatcher, Notification, Resolve, ResolveError, Rules, SendError, Sender,
+};
 
 use crate::kit::{KEY, MemoryOutbox, Receiver, millis, round, rules, task, webhook};
 
@@ -71,8 +73,8 @@ async fn a_receiver_that_fails_for_ever_gets_the_same_events_again_until_they_ar
     let shelf = MemoryOutbox::new(vec![(webhook(1), failing.url(), tasks(1, 2))]);
     let round = round(&shelf, rules(&[&failing]), Duration::from_secs(3));
     failing.until(|got| got.len() >= 5).await;
-    let progress = round.courier.progress(webhook(1), task(1));
-    let progress = progress.or_else(|| round.courier.progress(webhook(1), task(2)));
+    let progress = round.dispatcher.progress(webhook(1), task(1));
+    let progress = progress.or_else(|| round.dispatcher.progress(webhook(1), task(2)));
     let progress = progress.expect("attempts are shown while it waits");
     assert_eq!(progress.last.failure, Failure::Status(500));
     let settled = shelf.until(|settled| settled.len() == 2).await;
@@ -157,14 +159,14 @@ async fn a_receiver_that_is_gone_is_disabled_and_gets_what_waited_once_it_is_ena
     // Those after it are looked at in the same round, many times.
     for number in 10..40 {
         shelf.add(webhook(2), task(number));
-        round.courier.wake();
+        round.dispatcher.wake();
         other
             .until(|got| got.len() == usize::from(number - 9))
             .await;
     }
     assert_eq!(gone.connections(), 1, "it is left alone");
     shelf.set_disabled(webhook(1), false);
-    round.courier.recovered(webhook(1));
+    round.dispatcher.recovered(webhook(1));
     let got = gone.until(|got| got.len() == 3).await;
     assert_eq!(
         got[1..]
@@ -195,7 +197,7 @@ async fn a_receiver_is_left_alone_for_as_long_as_it_asks() {
     let round = round(&shelf, rules(&[&busy]), NEVER);
     busy.until(|got| got.len() == 1).await;
     let progress = loop {
-        match round.courier.progress(webhook(1), task(1)) {
+        match round.dispatcher.progress(webhook(1), task(1)) {
             Some(progress) => break progress,
             None => tokio::task::yield_now().await,
         }
@@ -260,11 +262,11 @@ async fn only_who_leads_delivers() {
     *shelf.leads.lock().unwrap() = false;
     let round = round(&shelf, rules(&[&good]), NEVER);
     // It has looked at least once more when it is asked again.
-    round.courier.wake();
+    round.dispatcher.wake();
     tokio::task::yield_now().await;
     assert_eq!(good.connections(), 0);
     *shelf.leads.lock().unwrap() = true;
-    round.courier.wake();
+    round.dispatcher.wake();
     good.until(|got| got.len() == 1).await;
 }
 
@@ -277,23 +279,23 @@ async fn trials_beyond_a_tenants_share_are_refused_before_the_resolver_is_asked(
         longest: NEVER,
         give_up: NEVER,
     };
-    let courier = Courier::new(MemoryOutbox::new(Vec::new()), sender, schedule);
+    let dispatcher = Dispatcher::new(MemoryOutbox::new(Vec::new()), sender, schedule);
     let (tenant, other) = (TenantId::default(), "other".parse().unwrap());
     let mut trials: Vec<_> = (0..TRIALS_MAX / 2)
-        .map(|_| Box::pin(courier.check(&tenant, "https://slow.example/")))
+        .map(|_| Box::pin(dispatcher.check(&tenant, "https://slow.example/")))
         .collect();
     for trial in &mut trials {
         let mut context = Context::from_waker(Waker::noop());
         assert!(trial.as_mut().poll(&mut context).is_pending());
     }
-    let letter = Letter {
+    let notification = Notification {
         id: "evt_1",
         body: "{}".into(),
         keys: &[KEY],
     };
-    let checked = courier.check(&tenant, "https://slow.example/").await;
-    let tested = courier
-        .test(&tenant, "https://slow.example/", &letter)
+    let checked = dispatcher.check(&tenant, "https://slow.example/").await;
+    let tested = dispatcher
+        .test(&tenant, "https://slow.example/", &notification)
         .await;
     assert!(matches!(checked, Err(Denied::Busy { .. })), "{checked:?}");
     assert!(
@@ -301,10 +303,10 @@ async fn trials_beyond_a_tenants_share_are_refused_before_the_resolver_is_asked(
         "{tested:?}"
     );
     assert_eq!(resolver.asked.load(Ordering::SeqCst), TRIALS_MAX / 2);
-    let checked = courier.check(&other, "ftp://slow.example/").await;
+    let checked = dispatcher.check(&other, "ftp://slow.example/").await;
     assert!(matches!(checked, Err(Denied::Scheme { .. })), "{checked:?}");
     drop(trials);
-    let checked = courier.check(&tenant, "ftp://slow.example/").await;
+    let checked = dispatcher.check(&tenant, "ftp://slow.example/").await;
     assert!(matches!(checked, Err(Denied::Scheme { .. })), "{checked:?}");
 }
 
@@ -325,15 +327,15 @@ async fn an_event_that_somebody_asks_for_again_does_not_wait() {
         give_up: NEVER,
     };
     let sender = crate::kit::sender(rules(&[&failing]));
-    let courier = Courier::new(shelf.clone(), sender, schedule);
+    let dispatcher = Dispatcher::new(shelf.clone(), sender, schedule);
     let stop = tokio_util::sync::CancellationToken::new();
-    let (running, until) = (courier.clone(), stop.clone());
+    let (running, until) = (dispatcher.clone(), stop.clone());
     tokio::spawn(async move { running.run(until).await });
     failing.until(|got| got.len() == 1).await;
-    while courier.progress(webhook(1), task(1)).is_none() {
+    while dispatcher.progress(webhook(1), task(1)).is_none() {
         tokio::task::yield_now().await;
     }
-    courier.again(webhook(1), task(1));
+    dispatcher.again(webhook(1), task(1));
     shelf.until(|settled| settled.len() == 1).await;
     stop.cancel();
 }

@@ -10,8 +10,8 @@ use std::time::{Duration, SystemTime};
 use async_trait::async_trait;
 use aureole_ledger::{Millis, PendingEvent, Settlement, TaskId, TenantId, WebhookId};
 use aureole_webhooks::{
-    Courier, Endpoint, Outbox, Parcel, Resolve, ResolveError, Rules, Schedule, Sender, SigningKey,
-    Unsent, verify,
+    Dispatcher, Endpoint, Outbox, Payload, PayloadError, Resolve, ResolveError, Rules, Schedule,
+    Sender, SigningKey, verify,
 };
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
@@ -314,11 +314,11 @@ impl Outbox for MemoryOutbox {
             .then(|| self.endpoints.lock().unwrap().clone())
     }
 
-    async fn parcel(&self, webhook: WebhookId, task: TaskId) -> Result<Parcel, Unsent> {
+    async fn payload(&self, webhook: WebhookId, task: TaskId) -> Result<Payload, PayloadError> {
         if self.forgotten.lock().unwrap().contains(&task) {
-            return Err(Unsent::Forgotten);
+            return Err(PayloadError::Forgotten);
         }
-        Ok(Parcel {
+        Ok(Payload {
             id: format!("evt_{webhook}_{task}"),
             body: format!("{{\"task\":\"{task}\"}}").into(),
             keys: vec![KEY],
@@ -354,9 +354,9 @@ impl Outbox for MemoryOutbox {
     }
 }
 
-/// A courier that runs until it is dropped.
+/// A dispatcher that runs until it is dropped.
 pub(crate) struct Round {
-    pub(crate) courier: Courier,
+    pub(crate) dispatcher: Dispatcher,
     stop: CancellationToken,
 }
 
@@ -373,9 +373,9 @@ pub(crate) fn round(shelf: &Arc<MemoryOutbox>, rules: Rules, give_up: Duration) 
         longest: Duration::from_millis(80),
         give_up,
     };
-    let courier = Courier::new(shelf.clone(), sender(rules), schedule);
+    let dispatcher = Dispatcher::new(shelf.clone(), sender(rules), schedule);
     let stop = CancellationToken::new();
-    let (running, until) = (courier.clone(), stop.clone());
+    let (running, until) = (dispatcher.clone(), stop.clone());
     tokio::spawn(async move { running.run(until).await });
-    Round { courier, stop }
+    Round { dispatcher, stop }
 }

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use aureole_ledger::Failure;
-use aureole_webhooks::{Letter, Rules, SendError, Sender, TrustError};
+use aureole_webhooks::{Notification, Rules, SendError, Sender, TrustError};
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpListener;
@@ -69,13 +69,13 @@ async fn send(name_of_certificate: &str, trusted: bool) -> Result<u16, SendError
         file,
     )
     .unwrap();
-    let letter = Letter {
+    let notification = Notification {
         id: "evt_1",
         body: "{}".into(),
         keys: &[KEY],
     };
     let url = format!("https://hooks.example:{}/", address.port());
-    sender.send(&url, &letter).await
+    sender.send(&url, &notification).await
 }
 
 #[tokio::test]
