@@ -64,7 +64,7 @@ use aureole_coordinator::receipts::CheckpointSigner;
 use aureole_coordinator::{Coordinator, ProposeError};
 use aureole_ledger::{CircuitId, Command, Digest, Outcome, Refusal, TaskId};
 use aureole_store::{ArchiveError, Depot, DepotError, SharedBlobs};
-use aureole_verbs::{Asker, Caller, Perform, Verb};
+use aureole_verbs::{Caller, Perform, Principal, Verb};
 use aureole_webhooks::Dispatcher;
 
 use crate::documents::Documents;
@@ -85,7 +85,7 @@ pub struct Desk(Arc<Parts>);
 ///
 /// With `async_trait` here, rustc would prove again for every function that the whole desk is
 /// `Send`.
-pub trait Handle<V: Verb<By>, By: Asker = Caller> {
+pub trait Handle<V: Verb<By>, By: Principal = Caller> {
     /// Carries out the verb.
     fn handle(&self, by: &By, verb: V) -> impl Future<Output = Result<V::Answer, Problem>> + Send;
 }
@@ -147,7 +147,7 @@ pub struct Stores {
 }
 
 #[async_trait]
-impl<V: Verb<By>, By: Asker> Perform<V, By> for Desk
+impl<V: Verb<By>, By: Principal> Perform<V, By> for Desk
 where
     Desk: Handle<V, By>,
 {
@@ -365,7 +365,7 @@ fn storage(error: &(dyn Error + 'static), what: &str) -> Problem {
 fn no_history(unknown: &UnusableArchive) -> Problem {
     match unknown {
         UnusableArchive::Archive(error) => storage(error, "the archive cannot be read"),
-        // The archivist has logged this once, and the health check reports it.
+        // The archiver has logged this once, and the health check reports it.
         other => {
             tracing::debug!(why = %other, "skipped the lookup in the archive");
             let detail = "the archive with this cluster's history is unavailable";

@@ -87,7 +87,7 @@ pub(crate) struct Page {
 /// A query of the audit trail.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Acts {
+pub(crate) struct AuditQuery {
     before: Option<String>,
     limit: Option<String>,
 }
@@ -239,9 +239,9 @@ impl Wait {
     }
 }
 
-// === impl Acts ===
+// === impl AuditQuery ===
 
-impl Acts {
+impl AuditQuery {
     /// The `before` number and the page size.
     pub(crate) fn page(self) -> Result<(Option<u64>, u32), Problem> {
         let before = self.before.map(|text| {

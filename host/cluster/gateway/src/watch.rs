@@ -37,7 +37,7 @@ use crate::{access::TokenLifetime, limits, shared::Shared};
 /// The tasks that are watched.
 #[derive(Clone)]
 pub(crate) struct Hub {
-    watched: Arc<Mutex<BTreeMap<Key, Watched>>>,
+    watched: Arc<Mutex<BTreeMap<Key, WatchedTask>>>,
     pub(crate) slots: WatcherSlots,
 }
 
@@ -45,7 +45,7 @@ pub(crate) struct Hub {
 type Key = (TenantId, String, TaskId);
 
 /// A task with a poller.
-struct Watched {
+struct WatchedTask {
     poller: Arc<()>,
     latest: Option<Update>,
     updates: broadcast::Sender<Update>,
@@ -165,7 +165,7 @@ impl Hub {
         }
         let (updates, receiver) = broadcast::channel(limits::EVENTS_BEHIND_MAX as usize);
         let poller = Arc::new(());
-        let fresh = Watched {
+        let fresh = WatchedTask {
             poller: Arc::clone(&poller),
             latest: None,
             updates,
@@ -197,7 +197,7 @@ impl Hub {
         goes_on
     }
 
-    fn watched(&self) -> MutexGuard<'_, BTreeMap<Key, Watched>> {
+    fn watched(&self) -> MutexGuard<'_, BTreeMap<Key, WatchedTask>> {
         self.watched.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -47,7 +47,7 @@ pub(crate) fn lag_ms(now: Millis, oldest_end: Option<Millis>) -> Millis {
 
 /// The result of moving a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Moved {
+enum BatchOutcome {
     /// There may be more.
     More,
     /// There is nothing more to do now.
@@ -57,7 +57,7 @@ enum Moved {
 }
 
 /// Moves finished tasks, one batch after the other, and remembers whether that works.
-struct Archivist {
+struct Archiver {
     desk: Desk,
     sweeper: Sweeper,
     /// The backoff, while the archive is failing.
@@ -68,24 +68,24 @@ struct Archivist {
 
 /// Runs until `stop` is cancelled.
 pub(crate) async fn run(desk: Desk, stop: CancellationToken) {
-    let mut archivist = Archivist {
+    let mut archiver = Archiver {
         sweeper: Sweeper::new(desk.history.clone()),
         desk,
         failing: None,
         logged: None,
     };
     loop {
-        let pause = archivist.pause();
+        let pause = archiver.pause();
         tokio::select! {
             () = stop.cancelled() => return,
-            () = tokio::time::sleep(pause) => archivist.round().await,
+            () = tokio::time::sleep(pause) => archiver.round().await,
         }
     }
 }
 
-// === impl Archivist ===
+// === impl Archiver ===
 
-impl Archivist {
+impl Archiver {
     /// How long to wait before the next round.
     fn pause(&mut self) -> Duration {
         match &mut self.failing {
@@ -118,9 +118,9 @@ impl Archivist {
         }
         loop {
             match move_batch(&desk, archive).await {
-                Moved::More => self.reset_backoff(),
-                Moved::Nothing => break self.reset_backoff(),
-                Moved::Failed => return self.start_backoff(),
+                BatchOutcome::More => self.reset_backoff(),
+                BatchOutcome::Nothing => break self.reset_backoff(),
+                BatchOutcome::Failed => return self.start_backoff(),
             }
         }
         if desk.coordinator.is_leading() {
@@ -217,28 +217,28 @@ impl MarkState {
 
 /// Raises the archive's mark after a write, and records it in the ledger before the ledger forgets
 /// the written data. From then on, an older copy of the database is detected.
-async fn raise_mark(desk: &Desk, archive: &SharedArchive) -> Moved {
+async fn raise_mark(desk: &Desk, archive: &SharedArchive) -> BatchOutcome {
     let known = match MarkState::of(&desk.coordinator) {
-        MarkState::Unsupported => return Moved::More,
-        MarkState::Unrecorded => return Moved::Nothing,
+        MarkState::Unsupported => return BatchOutcome::More,
+        MarkState::Unrecorded => return BatchOutcome::Nothing,
         MarkState::Recorded(known) => known,
     };
     match archive.raise_mark(known).await {
         Ok(Some(mark)) => match record_mark(desk, mark).await {
-            true => Moved::More,
+            true => BatchOutcome::More,
             // The leader changed, or an operator accepted another archive. The next round checks
             // again.
-            false => Moved::Nothing,
+            false => BatchOutcome::Nothing,
         },
         Ok(None) => {
             tracing::error!("the archive was replaced by another database or by an older copy");
-            Moved::Failed
+            BatchOutcome::Failed
         }
         Err(error) => {
             let error: &dyn Error = &error;
             tracing::error!(error, "cannot raise the archive's mark");
             desk.history.set_writes_fail(true);
-            Moved::Failed
+            BatchOutcome::Failed
         }
     }
 }
@@ -258,7 +258,7 @@ async fn record_mark(desk: &Desk, mark: ArchiveMark) -> bool {
 }
 
 /// Moves a batch of finished tasks to the archive.
-async fn move_batch(desk: &Desk, archive: &SharedArchive) -> Moved {
+async fn move_batch(desk: &Desk, archive: &SharedArchive) -> BatchOutcome {
     let now = desk.coordinator.now();
     let keep = desk.history.ledger_tasks();
     let batch: Vec<TaskRecord> = desk.coordinator.read(|state| {
@@ -274,7 +274,7 @@ async fn move_batch(desk: &Desk, archive: &SharedArchive) -> Moved {
             .collect()
     });
     if batch.is_empty() {
-        return Moved::Nothing;
+        return BatchOutcome::Nothing;
     }
     // A task that cannot be rendered cannot be archived. It stays in the ledger without blocking
     // the others.
@@ -286,7 +286,7 @@ async fn move_batch(desk: &Desk, archive: &SharedArchive) -> Moved {
         }
     }
     if rows.is_empty() {
-        return Moved::Failed;
+        return BatchOutcome::Failed;
     }
     if let Err(error) = archive.put_tasks(&rows).await {
         let error: &dyn Error = &error;
@@ -296,16 +296,16 @@ async fn move_batch(desk: &Desk, archive: &SharedArchive) -> Moved {
             "cannot write tasks to the archive"
         );
         desk.history.set_writes_fail(true);
-        return Moved::Failed;
+        return BatchOutcome::Failed;
     }
     match raise_mark(desk, archive).await {
-        Moved::More => {}
-        stopped @ (Moved::Nothing | Moved::Failed) => return stopped,
+        BatchOutcome::More => {}
+        stopped @ (BatchOutcome::Nothing | BatchOutcome::Failed) => return stopped,
     }
     // If this command is not committed, the next round or the next leader repeats it.
     match forget(&desk.coordinator, &moved).await && is_full {
-        true => Moved::More,
-        false => Moved::Nothing,
+        true => BatchOutcome::More,
+        false => BatchOutcome::Nothing,
     }
 }
 
@@ -332,9 +332,9 @@ async fn move_acts(desk: &Desk, archive: &SharedArchive) -> bool {
             return false;
         }
         match raise_mark(desk, archive).await {
-            Moved::More => {}
-            Moved::Nothing => return true,
-            Moved::Failed => return false,
+            BatchOutcome::More => {}
+            BatchOutcome::Nothing => return true,
+            BatchOutcome::Failed => return false,
         }
         let noted = desk.coordinator.propose(ArchiveActs { through });
         if let Err(error) = noted.await {

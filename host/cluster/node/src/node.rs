@@ -212,7 +212,7 @@ impl Node {
         relay.verifier = verifier;
         let relay = Arc::new(relay);
         if let (Some(member), false) = (&member, config.unsafe_setup) {
-            let sharing = ceremony::Sharing {
+            let sharing = ceremony::CeremonySync {
                 coordinator: member.coordinator().clone(),
                 relay: relay.clone(),
                 depot: member.blobs().clone(),

@@ -36,7 +36,7 @@ use aureole_api::leader::LeaderSearch;
 use aureole_api::{Problem, codes, rest};
 use aureole_coordinator::Coordinator;
 use aureole_gateway::Platform;
-use aureole_verbs::{Asker, Caller, Gateway, KeyHash, Perform, Verb};
+use aureole_verbs::{Caller, Gateway, KeyHash, Perform, Principal, Verb};
 
 pub(crate) use auth_cache::AuthCache;
 pub(crate) use circuit_files::CircuitFiles;
@@ -139,7 +139,7 @@ impl Relay {
     }
 
     /// Performs a verb at the leader. If the leader is lost, retries until the deadline.
-    async fn at_leader<V: Verb<By>, By: Asker>(
+    async fn at_leader<V: Verb<By>, By: Principal>(
         &self,
         by: &By,
         mut verb: V,
@@ -199,7 +199,7 @@ impl Relay {
     }
 
     /// Tries a verb once, at the current leader.
-    async fn once<V: Verb<By>, By: Asker>(
+    async fn once<V: Verb<By>, By: Principal>(
         &self,
         by: &By,
         verb: V,
@@ -304,7 +304,7 @@ impl fmt::Debug for Relay {
 
 impl Local {
     /// Performs a verb here, if this member leads.
-    async fn perform<V: Verb<By>, By: Asker>(
+    async fn perform<V: Verb<By>, By: Principal>(
         &self,
         by: &By,
         verb: V,

@@ -34,8 +34,8 @@ use crate::durable::{self, TempFile};
 use crate::limits::BLOB_BYTES_MAX;
 pub(crate) use error::failed;
 use error::unread;
-use range::Checked;
-use space::Room;
+use range::VerifiedBlobs;
+use space::SpaceGuard;
 
 pub use collect::{BlobInfo, Collected};
 pub use error::DepotError;
@@ -53,9 +53,9 @@ pub struct Depot {
 struct Inner {
     blobs: PathBuf,
     temp: PathBuf,
-    room: Room,
+    room: SpaceGuard,
     /// Blobs that were found to have their digest a moment ago.
-    checked: Mutex<Checked>,
+    checked: Mutex<VerifiedBlobs>,
     /// Held while a name is given, made young or taken away: what is collected must still be old
     /// at the moment it is removed.
     names: Mutex<()>,
@@ -109,7 +109,7 @@ impl Depot {
             inner: Arc::new(Inner {
                 blobs,
                 temp,
-                room: Room::new(dir, config),
+                room: SpaceGuard::new(dir, config),
                 checked: Mutex::default(),
                 names: Mutex::new(()),
                 _lock: lock,

@@ -52,7 +52,7 @@ pub use limits::{
 };
 pub use pull::{Holder, HolderError, Part, pull, pull_to_disk};
 pub use secret::Secret;
-pub use tiles::{Filler, TileFolder, TileLog, TileLogError, Upkeep};
+pub use tiles::{Backfill, TileFolder, TileLog, TileLogError, Upkeep};
 pub use vault::{
     InputKey, InputVault, KeyInfo, Sealed, VaultError, open_input, seal_input, seal_with,
 };

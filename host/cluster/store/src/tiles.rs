@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! apply ── append ──▸ waiting (memory) ── settle ──▸ full tiles, partial tiles, then the frontier
-//! another member ── Filler ──▸ full tiles, checked against the facts' root, then the frontier
+//! another member ── Backfill ▸ full tiles, checked against the facts' root, then the frontier
 //! its own leaves ── rebuild ──▸ every tile anew, where there is no other member
 //! ```
 //!
@@ -28,7 +28,7 @@ use tokio::sync::Notify;
 
 pub use self::error::TileLogError;
 pub use self::folder::TileFolder;
-use self::waiting::Waiting;
+use self::waiting::PendingLeaves;
 use crate::limits::CHECKPOINTS_KEPT;
 
 /// The file that says how much of the tiles counts.
@@ -42,7 +42,7 @@ const CHECKPOINT: &str = "checkpoint";
 pub struct TileLog {
     folder: TileFolder,
     /// Leaves that were applied and are not on disk. Never held while the disk works.
-    waiting: Mutex<Waiting>,
+    waiting: Mutex<PendingLeaves>,
     /// Notified when many leaves wait. It stores one permit, so a busy task does not miss it.
     many: Notify,
     /// The right edge of what is on disk. Held while the disk works.
@@ -68,7 +68,7 @@ pub enum Upkeep {
 
 /// A log on its way to become as long as the facts say, from what other members send.
 #[derive(Debug)]
-pub struct Filler<'l> {
+pub struct Backfill<'l> {
     log: &'l TileLog,
     /// How many leaves it continues, which it has not checked.
     start: u64,
@@ -99,7 +99,7 @@ impl TileLog {
         };
         Ok(Self {
             folder,
-            waiting: Mutex::new(Waiting::behind(edge.tree().size())),
+            waiting: Mutex::new(PendingLeaves::behind(edge.tree().size())),
             many: Notify::new(),
             stored: Mutex::new(edge.clone()),
             edge: Mutex::new(edge),
@@ -157,7 +157,7 @@ impl TileLog {
         *edge = writer;
     }
 
-    fn waiting(&self) -> MutexGuard<'_, Waiting> {
+    fn waiting(&self) -> MutexGuard<'_, PendingLeaves> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -285,9 +285,9 @@ impl TileLog {
     }
 
     /// Starts to take leaves from other members. One at a time: what two write would be the same.
-    pub fn filler(&self) -> Filler<'_> {
+    pub fn backfill(&self) -> Backfill<'_> {
         let writer = self.stored().clone();
-        Filler {
+        Backfill {
             log: self,
             start: writer.tree().size(),
             writer,
@@ -377,9 +377,9 @@ fn resume(folder: &TileFolder) -> Result<Writer, TileLogError> {
     Writer::resume(folder, &tree)?.ok_or_else(other)
 }
 
-// === impl Filler ===
+// === impl Backfill ===
 
-impl Filler<'_> {
+impl Backfill<'_> {
     /// Returns how many leaves there are so far.
     pub fn size(&self) -> u64 {
         self.writer.tree().size()

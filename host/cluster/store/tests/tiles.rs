@@ -55,12 +55,12 @@ fn grown(folder: &Path, to: u64) -> TileLog {
 
 /// Has one member fill its log from another's.
 fn fill(log: &TileLog, from: &TileLog, tree: &Tree) -> Result<(), TileLogError> {
-    let mut filler = log.filler();
-    while let Some(bundle) = filler.next(tree.size()) {
+    let mut backfill = log.backfill();
+    while let Some(bundle) = backfill.next(tree.size()) {
         let bytes = from.read(&bundle).unwrap().unwrap();
-        filler.push(&bundle, &bytes)?;
+        backfill.push(&bundle, &bytes)?;
     }
-    filler.finish(tree)
+    backfill.finish(tree)
 }
 
 #[test]
@@ -260,14 +260,14 @@ fn what_a_member_sends_counts_only_under_the_facts_root() {
         "{refused}"
     );
     assert_eq!((log.size(), log.root()), (5, tree(5).root()));
-    let mut filler = log.filler();
-    let bundle = filler.next(300).unwrap();
-    let cut = filler.push(&bundle, b"\0").unwrap_err();
+    let mut backfill = log.backfill();
+    let bundle = backfill.next(300).unwrap();
+    let cut = backfill.push(&bundle, b"\0").unwrap_err();
     assert!(
         matches!(cut, TileLogError::Bundle { index: 0, .. }),
         "{cut}"
     );
-    let few = filler.push(&bundle, &[0, 1, 7]).unwrap_err();
+    let few = backfill.push(&bundle, &[0, 1, 7]).unwrap_err();
     assert!(
         matches!(
             few,
@@ -281,7 +281,7 @@ fn what_a_member_sends_counts_only_under_the_facts_root() {
     );
     let one = Tile::entries(0, 6).unwrap();
     let no_leaves = [0_u8, 1, 7].repeat(6);
-    let none = filler.push(&one, &no_leaves).unwrap_err();
+    let none = backfill.push(&one, &no_leaves).unwrap_err();
     assert!(
         matches!(none, TileLogError::Leaf { index: 5, .. }),
         "{none}"
@@ -308,12 +308,12 @@ fn a_log_of_other_leaves_is_forgotten_and_filled() {
 fn what_continues_a_log_that_was_forgotten_meanwhile_does_not_count() {
     let (mine, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (log, other) = (grown(mine.path(), 300), grown(theirs.path(), 310));
-    let mut filler = log.filler();
-    let bundle = filler.next(310).unwrap();
+    let mut backfill = log.backfill();
+    let bundle = backfill.next(310).unwrap();
     let bytes = other.read(&bundle).unwrap().unwrap();
-    filler.push(&bundle, &bytes).unwrap();
+    backfill.push(&bundle, &bytes).unwrap();
     log.reset().unwrap();
-    let refused = filler.finish(&tree(310)).unwrap_err();
+    let refused = backfill.finish(&tree(310)).unwrap_err();
     assert!(
         matches!(
             refused,

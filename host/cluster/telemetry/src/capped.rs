@@ -8,14 +8,14 @@ use crate::limits::OTHER;
 
 /// Values that were seen, up to a number.
 #[derive(Debug)]
-pub(crate) struct Capped {
+pub(crate) struct CappedLabel {
     max: u32,
     seen: Mutex<BTreeSet<String>>,
 }
 
-// === impl Capped ===
+// === impl CappedLabel ===
 
-impl Capped {
+impl CappedLabel {
     pub(crate) fn new(max: u32) -> Self {
         Self {
             max,
@@ -50,11 +50,11 @@ fn is_code(value: &str) -> bool {
 mod tests {
     //! Tests that values from outside cannot grow the number of series beyond the limit.
 
-    use super::Capped;
+    use super::CappedLabel;
 
     #[test]
     fn values_past_the_bound_share_a_name_and_known_ones_keep_theirs() {
-        let capped = Capped::new(2);
+        let capped = CappedLabel::new(2);
         assert_eq!(capped.name("task.timeout"), "task.timeout");
         assert_eq!(capped.name("plugin.trap"), "plugin.trap");
         assert_eq!(capped.name("task.late"), "other");
@@ -63,7 +63,7 @@ mod tests {
 
     #[test]
     fn what_is_no_code_is_not_repeated() {
-        let capped = Capped::new(8);
+        let capped = CappedLabel::new(8);
         for value in ["", "0xSECRET", "a b", "é", &"a".repeat(65)] {
             assert_eq!(capped.name(value), "other", "{value}");
         }

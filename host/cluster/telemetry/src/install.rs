@@ -21,7 +21,7 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{Layer, Registry};
 
 use crate::context;
-use crate::json::Flat;
+use crate::json::FlatJson;
 use crate::limits::{EXPORT_TIMEOUT, SPANS_PER_EXPORT_MAX, SPANS_WAITING_MAX};
 
 /// How log lines are written.
@@ -126,7 +126,7 @@ where
     match json {
         true => lines
             .fmt_fields(JsonFields::new())
-            .event_format(Flat)
+            .event_format(FlatJson)
             .boxed(),
         false => lines.with_target(false).boxed(),
     }
@@ -239,7 +239,7 @@ mod tests {
     use tracing_subscriber::{Layer as _, Registry};
 
     use super::with_our_spans;
-    use crate::json::Flat;
+    use crate::json::FlatJson;
 
     #[derive(Clone, Default)]
     struct Written(Arc<Mutex<Vec<u8>>>);
@@ -262,7 +262,7 @@ mod tests {
         let lines = tracing_subscriber::fmt::layer()
             .with_writer(move || writer.clone())
             .fmt_fields(super::JsonFields::new())
-            .event_format(Flat);
+            .event_format(FlatJson);
         let filter = EnvFilter::try_new("error").unwrap();
         let both = Registry::default().with(lines.with_filter(with_our_spans(filter)));
         tracing::subscriber::with_default(both, || {

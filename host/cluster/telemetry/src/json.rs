@@ -16,11 +16,11 @@ use tracing_subscriber::registry::LookupSpan;
 
 /// Writes flat lines. Spans' fields must be formatted by [`JsonFields`].
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Flat;
+pub(crate) struct FlatJson;
 
 struct Fields<'a>(&'a mut Map<String, Value>);
 
-impl<S> FormatEvent<S, JsonFields> for Flat
+impl<S> FormatEvent<S, JsonFields> for FlatJson
 where
     S: Subscriber + for<'a> LookupSpan<'a>,
 {

@@ -2,9 +2,9 @@
 //! that is not connected to a process's meters counts nothing.
 
 mod http;
+mod labelled;
 mod leader;
 mod verify;
-mod words;
 mod worker;
 
 use prometheus::core::Collector;

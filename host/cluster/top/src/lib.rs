@@ -19,7 +19,7 @@ mod view;
 
 pub use app::{App, Key, Pane};
 pub use frame::Frame;
-pub use recent::{Ended, Recent};
+pub use recent::{FinishedTask, RecentTasks};
 pub use sampler::Sampler;
 pub use stats::{Failures, Minute, StageTimes, Stats};
 pub use terminal::{TopError, run};

@@ -8,7 +8,7 @@ use crate::limits::TASKS_MAX;
 
 /// A task as far as it counts here.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Ended {
+pub struct FinishedTask {
     /// How it ended.
     pub state: TaskState,
     /// What it was for.
@@ -23,15 +23,15 @@ pub struct Ended {
 
 /// What was seen of the last minutes.
 #[derive(Clone, Debug, Default)]
-pub struct Recent {
-    ended: BTreeMap<String, Ended>,
+pub struct RecentTasks {
+    ended: BTreeMap<String, FinishedTask>,
     /// Some of what ended before then was not looked at.
     missed_at: Option<u64>,
 }
 
-// === impl Recent ===
+// === impl RecentTasks ===
 
-impl Recent {
+impl RecentTasks {
     /// Takes a page of tasks that have ended; `true` says that some were known, so that a later page
     /// is not worth a look.
     pub fn take(&mut self, tasks: Vec<Task>) -> bool {
@@ -40,7 +40,7 @@ impl Recent {
             let Some(finished) = task.finished_at else {
                 continue;
             };
-            let ended = Ended {
+            let ended = FinishedTask {
                 state: task.state,
                 kind: task.kind,
                 at: finished.millis(),
@@ -80,7 +80,7 @@ impl Recent {
     }
 
     /// What has ended, with its task.
-    pub fn ended(&self) -> impl Iterator<Item = (&str, &Ended)> {
+    pub fn ended(&self) -> impl Iterator<Item = (&str, &FinishedTask)> {
         self.ended.iter().map(|(id, task)| (id.as_str(), task))
     }
 

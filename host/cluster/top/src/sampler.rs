@@ -3,13 +3,13 @@
 use aureole_client::{Client, Error, Sort, TaskQuery};
 
 use crate::limits::{FIRST_PAGE, FIRST_PAGES_MAX, LATER_PAGE, LATER_PAGES_MAX, MINUTES};
-use crate::{Frame, Recent, Stats};
+use crate::{Frame, RecentTasks, Stats};
 
 /// Looks at a cluster again and again.
 #[derive(Debug)]
 pub struct Sampler {
     client: Client,
-    recent: Recent,
+    recent: RecentTasks,
     looked: bool,
 }
 
@@ -20,7 +20,7 @@ impl Sampler {
     pub fn new(client: Client) -> Self {
         Self {
             client,
-            recent: Recent::default(),
+            recent: RecentTasks::default(),
             looked: false,
         }
     }

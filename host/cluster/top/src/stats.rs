@@ -6,7 +6,7 @@ use aureole_client::rest::{TaskKind, TaskState, Timestamp, Timings};
 use serde::Serialize;
 
 use crate::limits::MINUTES;
-use crate::{Ended, Recent};
+use crate::{FinishedTask, RecentTasks};
 
 const MINUTE_MS: u64 = 60_000;
 
@@ -41,10 +41,12 @@ pub struct Minute {
 pub struct StageTimes {
     /// Its name; `total` is from submission to the end.
     pub stage: &'static str,
-    /// Half of them were faster, in milliseconds.
-    pub half_ms: f64,
-    /// 95 in a hundred were faster.
-    pub most_ms: f64,
+    /// The median, in milliseconds.
+    #[serde(rename = "half_ms")]
+    pub p50_ms: f64,
+    /// The 95th percentile, in milliseconds.
+    #[serde(rename = "most_ms")]
+    pub p95_ms: f64,
 }
 
 /// Failures of one kind.
@@ -64,7 +66,7 @@ pub struct Failures {
 
 impl Stats {
     /// Counts, as of a moment in milliseconds since 1970.
-    pub fn of(recent: &Recent, now: u64) -> Self {
+    pub fn of(recent: &RecentTasks, now: u64) -> Self {
         let count = u64::from(MINUTES);
         let mut minutes = vec![Minute::default(); MINUTES as usize];
         let mut stats = Self {
@@ -98,10 +100,10 @@ impl Stats {
 }
 
 /// A stage: its name, and its time among those of a task.
-type Timed = (&'static str, fn(&Timings) -> Option<f64>);
+type StageAccessor = (&'static str, fn(&Timings) -> Option<f64>);
 
-fn stages(recent: &Recent) -> Vec<StageTimes> {
-    const STAGES: [Timed; 6] = [
+fn stages(recent: &RecentTasks) -> Vec<StageTimes> {
+    const STAGES: [StageAccessor; 6] = [
         ("total", |timings| timings.total),
         ("queue", |timings| timings.queue),
         ("witness", |timings| timings.witness),
@@ -109,17 +111,18 @@ fn stages(recent: &Recent) -> Vec<StageTimes> {
         ("prove", |timings| timings.prove),
         ("verify", |timings| timings.verify),
     ];
-    let is_proof = |task: &&Ended| task.kind == TaskKind::Prove && task.state == TaskState::Done;
+    let is_proof =
+        |task: &&FinishedTask| task.kind == TaskKind::Prove && task.state == TaskState::Done;
     let proofs = recent.ended().map(|(_, task)| task).filter(is_proof);
-    let proofs: Vec<&Ended> = proofs.collect();
+    let proofs: Vec<&FinishedTask> = proofs.collect();
     let times = STAGES.into_iter().filter_map(|(stage, time)| {
         let times = proofs.iter().filter_map(|task| time(&task.timings));
         let mut times: Vec<f64> = times.collect();
         times.sort_by(f64::total_cmp);
         Some(StageTimes {
             stage,
-            half_ms: quantile(&times, 50)?,
-            most_ms: quantile(&times, 95)?,
+            p50_ms: quantile(&times, 50)?,
+            p95_ms: quantile(&times, 95)?,
         })
     });
     times.collect()
@@ -131,7 +134,7 @@ fn quantile(sorted: &[f64], hundredths: usize) -> Option<f64> {
     sorted.get(place).copied()
 }
 
-fn failures(recent: &Recent) -> Vec<Failures> {
+fn failures(recent: &RecentTasks) -> Vec<Failures> {
     let mut found: BTreeMap<&str, Failures> = BTreeMap::new();
     let failed = recent.ended();
     for (id, task) in failed.filter(|(_, task)| task.state == TaskState::Failed) {

@@ -7,7 +7,7 @@
 )]
 
 use aureole_client::rest::{Overview, Task, TaskState};
-use aureole_top::{App, Frame, Key, Pane, Recent, Stats, draw, plain};
+use aureole_top::{App, Frame, Key, Pane, RecentTasks, Stats, draw, plain};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::style::Color;
@@ -59,8 +59,8 @@ fn overview(tenants: u64, workers: u64) -> Overview {
     serde_json::from_value(overview).unwrap()
 }
 
-fn recent() -> Recent {
-    let mut recent = Recent::default();
+fn recent() -> RecentTasks {
+    let mut recent = RecentTasks::default();
     let done = (0..40).map(|id| task(id, "done", id * 20, 100.0 * (id + 1) as f64));
     recent.take(done.collect());
     recent.take((100..103).map(|id| task(id, "failed", 30, 5.0)).collect());
@@ -228,7 +228,7 @@ fn what_is_wrong_is_said_and_the_last_frame_stays() {
 fn a_cluster_with_nothing_to_show_shows_that() {
     let idle = Frame {
         overview: overview(0, 0),
-        recent: Stats::of(&Recent::default(), NOW),
+        recent: Stats::of(&RecentTasks::default(), NOW),
         ..frame()
     };
     let text = plain(idle, 80, 24);
@@ -249,7 +249,7 @@ fn ends_are_counted_by_minute_stage_and_code() {
     assert_eq!(stats.minutes[14].failed, 3);
     let total = &stats.stages[0];
     assert_eq!(
-        (total.stage, total.half_ms, total.most_ms),
+        (total.stage, total.p50_ms, total.p95_ms),
         ("total", 2000.0, 3800.0)
     );
     let names: Vec<&str> = stats.stages.iter().map(|times| times.stage).collect();

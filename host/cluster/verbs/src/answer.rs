@@ -17,18 +17,18 @@ pub trait Answer: Sized + Send + 'static {
     ///
     /// # Errors
     /// When the document cannot be written.
-    fn pack(self, name: &str) -> serde_json::Result<Packed>;
+    fn pack(self, name: &str) -> serde_json::Result<WireAnswer>;
 
     /// Decodes an answer from another process.
     ///
     /// # Errors
     /// When the answer has another form than this type.
-    fn unpack(packed: Packed, name: &str) -> serde_json::Result<Self>;
+    fn unpack(packed: WireAnswer, name: &str) -> serde_json::Result<Self>;
 }
 
 /// An answer as one process sends it to another.
 #[derive(Debug)]
-pub enum Packed {
+pub enum WireAnswer {
     /// JSON.
     Document(Vec<u8>),
     /// Bytes.
@@ -47,17 +47,17 @@ pub struct Blob {
 impl<T: Serialize + DeserializeOwned + Send + 'static> Answer for T {
     const IS_BLOB: bool = false;
 
-    fn pack(self, name: &str) -> serde_json::Result<Packed> {
-        wire::wrap(name, &self).map(Packed::Document)
+    fn pack(self, name: &str) -> serde_json::Result<WireAnswer> {
+        wire::wrap(name, &self).map(WireAnswer::Document)
     }
 
-    fn unpack(packed: Packed, name: &str) -> serde_json::Result<Self> {
+    fn unpack(packed: WireAnswer, name: &str) -> serde_json::Result<Self> {
         match packed {
-            Packed::Document(json) => match wire::inner(name, &json) {
+            WireAnswer::Document(json) => match wire::inner(name, &json) {
                 Some(json) => serde_json::from_slice(json),
                 None => Err(serde_json::Error::custom("another document")),
             },
-            Packed::Blob(_) => Err(serde_json::Error::custom("bytes in place of a document")),
+            WireAnswer::Blob(_) => Err(serde_json::Error::custom("bytes in place of a document")),
         }
     }
 }
@@ -65,14 +65,16 @@ impl<T: Serialize + DeserializeOwned + Send + 'static> Answer for T {
 impl Answer for Blob {
     const IS_BLOB: bool = true;
 
-    fn pack(self, _: &str) -> serde_json::Result<Packed> {
-        Ok(Packed::Blob(self))
+    fn pack(self, _: &str) -> serde_json::Result<WireAnswer> {
+        Ok(WireAnswer::Blob(self))
     }
 
-    fn unpack(packed: Packed, _: &str) -> serde_json::Result<Self> {
+    fn unpack(packed: WireAnswer, _: &str) -> serde_json::Result<Self> {
         match packed {
-            Packed::Blob(blob) => Ok(blob),
-            Packed::Document(_) => Err(serde_json::Error::custom("a document in place of bytes")),
+            WireAnswer::Blob(blob) => Ok(blob),
+            WireAnswer::Document(_) => {
+                Err(serde_json::Error::custom("a document in place of bytes"))
+            }
         }
     }
 }

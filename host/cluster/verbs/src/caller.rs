@@ -35,7 +35,7 @@ pub enum Credential {
 pub struct Gateway;
 
 /// The sender of a verb: a [`Caller`] or a [`Gateway`].
-pub trait Asker: Send + Sync + 'static {
+pub trait Principal: Send + Sync + 'static {
     /// Returns the caller, or `None` for a gateway's own verb.
     fn caller(&self) -> Option<&Caller>;
 }
@@ -95,13 +95,13 @@ impl Caller {
     }
 }
 
-impl Asker for Caller {
+impl Principal for Caller {
     fn caller(&self) -> Option<&Self> {
         Some(self)
     }
 }
 
-impl Asker for Gateway {
+impl Principal for Gateway {
     fn caller(&self) -> Option<&Caller> {
         None
     }

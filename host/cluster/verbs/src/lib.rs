@@ -26,8 +26,8 @@ mod webhooks;
 mod wire;
 mod workers;
 
-pub use answer::{Answer, Blob, Packed};
-pub use caller::{Asker, Caller, Credential, Gateway, Roles, unauthenticated};
+pub use answer::{Answer, Blob, WireAnswer};
+pub use caller::{Caller, Credential, Gateway, Principal, Roles, unauthenticated};
 pub use circuits::{CheckInput, DownloadCircuit, DrawCircuit, GetCircuit, GetContract, PutCircuit};
 pub use condition::{Condition, entity_tag};
 pub use downloads::{DescribeSetup, DownloadComponent, DownloadSetup};
@@ -121,7 +121,7 @@ pub trait Verb<By = Caller>: Clone + Serialize + Send + Sync + 'static {
 /// - treat another tenant's resources as missing, unless they are shared with the caller's tenant;
 /// - keep private inputs, paths and addresses out of every [`Problem`].
 #[async_trait]
-pub trait Perform<V: Verb<By>, By: Asker = Caller>: Send + Sync {
+pub trait Perform<V: Verb<By>, By: Principal = Caller>: Send + Sync {
     /// Performs the verb for a caller, or for a gateway itself.
     async fn perform(&self, by: &By, verb: V) -> Result<V::Answer, Problem>;
 }
@@ -130,7 +130,7 @@ pub trait Perform<V: Verb<By>, By: Asker = Caller>: Send + Sync {
 ///
 /// # Errors
 /// `access.forbidden`, and the performer's problems.
-pub async fn perform<V: Verb<By>, By: Asker>(
+pub async fn perform<V: Verb<By>, By: Principal>(
     performer: &(impl Perform<V, By> + ?Sized),
     by: &By,
     verb: V,
@@ -165,7 +165,7 @@ macro_rules! verbs {
             performer: &'a (impl PerformAll $(+ Perform<$own, Gateway>)*),
             caller: Option<&'a Caller>,
             sent: &'a [u8],
-        ) -> BoxFuture<'a, serde_json::Result<Result<Packed, Problem>>> {
+        ) -> BoxFuture<'a, serde_json::Result<Result<WireAnswer, Problem>>> {
             match (name_of(sent), caller) {
                 $((Some(<$verb as Verb>::NAME), Some(caller)) => {
                     wire::perform::<$verb, Caller>(performer, caller, sent)

@@ -21,7 +21,7 @@ use crate::{
 ///
 /// Its `Debug` form leaves the input out: inputs are private.
 #[derive(Clone, PartialEq, Deserialize)]
-#[serde(try_from = "Sent")]
+#[serde(try_from = "WireSubmission")]
 pub struct SubmitTask {
     /// The new task's id, unless the idempotency key already has a task. The gateway chooses it, so
     /// that every retry submits the same task.
@@ -155,7 +155,7 @@ pub struct GetProof {
 
 /// A submission as one process sends it to another.
 #[derive(Serialize, Deserialize)]
-struct Sent<'a> {
+struct WireSubmission<'a> {
     task: TaskId,
     circuit: Option<CircuitId>,
     plugin: Option<Cow<'a, PluginRef>>,
@@ -190,7 +190,7 @@ impl Serialize for SubmitTask {
             Target::Circuit(circuit) => (Some(*circuit), None, None),
             Target::Plugin { plugin, params } => (None, Some(plugin), params.as_ref()),
         };
-        let sent = Sent {
+        let sent = WireSubmission {
             task: self.task,
             circuit,
             plugin: plugin.map(Cow::Borrowed),
@@ -205,10 +205,10 @@ impl Serialize for SubmitTask {
     }
 }
 
-impl TryFrom<Sent<'_>> for SubmitTask {
+impl TryFrom<WireSubmission<'_>> for SubmitTask {
     type Error = &'static str;
 
-    fn try_from(sent: Sent<'_>) -> Result<Self, &'static str> {
+    fn try_from(sent: WireSubmission<'_>) -> Result<Self, &'static str> {
         let target = match (sent.circuit, sent.plugin) {
             (Some(circuit), None) => Target::Circuit(circuit),
             (None, Some(plugin)) => Target::Plugin {

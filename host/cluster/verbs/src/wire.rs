@@ -7,7 +7,7 @@ use futures::future::BoxFuture;
 use serde::Serialize;
 use serde::de::{DeserializeOwned, Error as _};
 
-use crate::{Answer as _, Asker, Packed, Perform, Verb};
+use crate::{Answer as _, Perform, Principal, Verb, WireAnswer};
 
 /// Writes a verb.
 ///
@@ -23,11 +23,11 @@ fn read<V: Verb<By> + DeserializeOwned, By>(text: &[u8]) -> serde_json::Result<V
 }
 
 /// Reads a verb, performs it and writes its answer.
-pub(crate) fn perform<'a, V: Verb<By> + DeserializeOwned, By: Asker>(
+pub(crate) fn perform<'a, V: Verb<By> + DeserializeOwned, By: Principal>(
     performer: &'a dyn Perform<V, By>,
     by: &'a By,
     text: &'a [u8],
-) -> BoxFuture<'a, serde_json::Result<Result<Packed, Problem>>> {
+) -> BoxFuture<'a, serde_json::Result<Result<WireAnswer, Problem>>> {
     Box::pin(async move {
         let verb = read::<V, By>(text)?;
         let done = crate::perform(performer, by, verb).await;

@@ -308,16 +308,16 @@ impl Shared {
 
     async fn pull_from(&self, address: &str, tree: &Tree) -> Result<(), PullError> {
         let mut client = self.client(address)?;
-        let mut filler = self.log.filler();
-        while let Some(bundle) = filler.next(tree.size()) {
+        let mut backfill = self.log.backfill();
+        while let Some(bundle) = backfill.next(tree.size()) {
             let path = bundle.to_string();
             let call = client.get_tile(v1::GetTileRequest { path });
             let reply = within(call).await?;
             let bytes = reply.bytes.ok_or(PullError::Lacks(bundle))?;
             // A bundle is written in a millisecond or two.
-            filler.push(&bundle, &bytes)?;
+            backfill.push(&bundle, &bytes)?;
         }
-        Ok(filler.finish(tree)?)
+        Ok(backfill.finish(tree)?)
     }
 
     fn client(&self, address: &str) -> Result<LogClient<Channel>, PullError> {

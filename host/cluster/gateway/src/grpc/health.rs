@@ -15,7 +15,7 @@ use tonic_health::pb::{
 use super::{HealthService, convert, status};
 use crate::{limits, serve::Streaming};
 
-type Answers = Pin<Box<dyn Stream<Item = Result<HealthCheckResponse, Status>> + Send>>;
+type HealthStream = Pin<Box<dyn Stream<Item = Result<HealthCheckResponse, Status>> + Send>>;
 
 #[async_trait]
 impl Health for HealthService {
@@ -27,12 +27,12 @@ impl Health for HealthService {
         Ok(Response::new(self.serving().await))
     }
 
-    type WatchStream = Answers;
+    type WatchStream = HealthStream;
 
     async fn watch(
         &self,
         request: Request<HealthCheckRequest>,
-    ) -> Result<Response<Answers>, Status> {
+    ) -> Result<Response<HealthStream>, Status> {
         // The protocol has a status for an unknown service, and the stream continues: a later release may have it.
         let known = known(request.get_ref()).is_ok();
         let slot = self.0.hub.slots.take_for_health();
@@ -61,7 +61,7 @@ impl Health for HealthService {
                 }
             },
         );
-        let answers: Answers = Box::pin(answers);
+        let answers: HealthStream = Box::pin(answers);
         let mut response = Response::new(answers);
         response.extensions_mut().insert(Streaming::new(slot));
         Ok(response)

@@ -22,7 +22,7 @@ use crate::{
     Caller,
     answer::{self, Answer},
     body::read_json,
-    extract::{Acts, NoParameters, Segment, StrictQuery, idempotency_key},
+    extract::{AuditQuery, NoParameters, Segment, StrictQuery, idempotency_key},
     json,
     shared::Shared,
 };
@@ -30,7 +30,7 @@ use crate::{
 /// A query of the list of keys.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct OfTenant {
+pub(super) struct TenantQuery {
     tenant: Option<String>,
 }
 
@@ -94,7 +94,7 @@ pub(super) async fn put_tenant(
 pub(super) async fn keys(
     State(shared): State<Shared>,
     caller: Caller,
-    StrictQuery(query): StrictQuery<OfTenant>,
+    StrictQuery(query): StrictQuery<TenantQuery>,
 ) -> Answer {
     let tenant = query.tenant.map(|tenant| tenant_id(&tenant)).transpose()?;
     Ok(Json(shared.perform(&caller, ListApiKeys { tenant }).await?).into_response())
@@ -148,7 +148,7 @@ async fn make_key(
 pub(super) async fn audit(
     State(shared): State<Shared>,
     caller: Caller,
-    StrictQuery(acts): StrictQuery<Acts>,
+    StrictQuery(acts): StrictQuery<AuditQuery>,
 ) -> Answer {
     let (before, limit) = acts.page()?;
     let acts = shared.perform(&caller, ListActs { before, limit });

@@ -28,16 +28,16 @@ const ROUND: Duration = Duration::from_secs(1);
 type Failure = Box<dyn Error + Send + Sync>;
 
 /// Keeps one coordinator's folder and the ledger in sync.
-pub(super) struct Sharing {
+pub(super) struct CeremonySync {
     pub(super) coordinator: Coordinator,
     pub(super) relay: Arc<Relay>,
     pub(super) depot: SharedBlobs,
     pub(super) folder: PathBuf,
 }
 
-// === impl Sharing ===
+// === impl CeremonySync ===
 
-impl Sharing {
+impl CeremonySync {
     /// Runs until `stop` is cancelled. A lasting problem is logged once.
     pub(super) async fn run(self, stop: CancellationToken) {
         let mut logged = None;

@@ -37,7 +37,7 @@ type Lookup = tokio::sync::OnceCell<Result<Option<Caller>, Problem>>;
 pub(crate) struct AuthCache {
     bootstrap: Option<KeyHash>,
     tokens: Option<Tokens>,
-    remembered: Mutex<BTreeMap<KeyId, Remembered>>,
+    remembered: Mutex<BTreeMap<KeyId, CachedCaller>>,
     unknown_keys: UnknownKeyLimiter,
     /// The running lookups, by the key's id and the hash of its secret.
     lookups: Mutex<BTreeMap<(KeyId, Digest), Weak<Lookup>>>,
@@ -47,7 +47,7 @@ pub(crate) struct AuthCache {
 }
 
 #[derive(Debug)]
-struct Remembered {
+struct CachedCaller {
     key: KeyHash,
     caller: Caller,
     until: Instant,
@@ -146,7 +146,7 @@ impl AuthCache {
         if remembered.len() >= REMEMBERED_MAX {
             remembered.clear();
         }
-        let known = Remembered {
+        let known = CachedCaller {
             key: *key,
             caller: caller.clone(),
             until: Instant::now() + REMEMBERED_FOR,
@@ -154,7 +154,7 @@ impl AuthCache {
         remembered.insert(key.id, known);
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<KeyId, Remembered>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<KeyId, CachedCaller>> {
         self.remembered
             .lock()
             .unwrap_or_else(PoisonError::into_inner)

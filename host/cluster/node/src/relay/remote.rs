@@ -10,7 +10,7 @@ use aureole_api::internal::v1::{self, blob_part, upload_part, verb_reply};
 use aureole_api::leader::{COORDINATORS_MAX, LeaderSearch, Redirect};
 use aureole_ledger::Digest;
 use aureole_telemetry::TRACEPARENT;
-use aureole_verbs::{Answer as _, Asker, Blob, Packed, PutPlugin, Verb};
+use aureole_verbs::{Answer as _, Blob, Principal, PutPlugin, Verb, WireAnswer};
 use bytes::Bytes;
 use tonic::transport::Channel;
 use tonic::{Response, Status};
@@ -57,7 +57,7 @@ impl Remote {
     }
 
     /// Sends a verb to the coordinator at `address`.
-    pub(super) async fn perform<V: Verb<By>, By: Asker>(
+    pub(super) async fn perform<V: Verb<By>, By: Principal>(
         &self,
         address: &str,
         by: &By,
@@ -89,7 +89,7 @@ impl Remote {
         address: &str,
         call: v1::VerbCall,
         left: Duration,
-    ) -> Result<Packed, RelayError> {
+    ) -> Result<WireAnswer, RelayError> {
         let mut client = self.desk(address)?;
         let call = with_deadline(call, left);
         let reply = async { client.call(call).await.map(Response::into_inner) };
@@ -103,7 +103,7 @@ impl Remote {
         caller: Option<Vec<u8>>,
         upload: &PutPlugin,
         left: Duration,
-    ) -> Result<Packed, RelayError> {
+    ) -> Result<WireAnswer, RelayError> {
         let part = |part| v1::UploadPart { part: Some(part) };
         let caller = caller.map(upload_part::Part::Caller);
         let signature = upload.signature.as_ref().map(ToString::to_string);
@@ -127,7 +127,7 @@ impl Remote {
         address: &str,
         call: v1::VerbCall,
         left: Duration,
-    ) -> Result<Packed, RelayError> {
+    ) -> Result<WireAnswer, RelayError> {
         let mut client = self.desk(address)?;
         let call = with_deadline(call, left);
         let fetched = async {
@@ -156,7 +156,7 @@ impl Remote {
             if Digest::of(&bytes) != digest {
                 return Err(Status::data_loss("the blob does not match its digest"));
             }
-            Ok(Ok(Packed::Blob(Blob { digest, bytes })))
+            Ok(Ok(WireAnswer::Blob(Blob { digest, bytes })))
         };
         self.within(address, left, fetched).await?
     }
@@ -233,9 +233,9 @@ fn with_deadline<T>(message: T, left: Duration) -> tonic::Request<T> {
     request
 }
 
-fn answer(reply: v1::VerbReply) -> Result<Packed, RelayError> {
+fn answer(reply: v1::VerbReply) -> Result<WireAnswer, RelayError> {
     match reply.reply {
-        Some(verb_reply::Reply::Answer(answer)) => Ok(Packed::Document(answer)),
+        Some(verb_reply::Reply::Answer(answer)) => Ok(WireAnswer::Document(answer)),
         Some(verb_reply::Reply::Problem(problem)) => Err(read_problem(&problem)),
         None => Err(RelayError::NoLeader("an empty reply".to_owned())),
     }

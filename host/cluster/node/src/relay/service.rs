@@ -10,7 +10,7 @@ use aureole_api::internal::v1::{self, blob_part, upload_part, verb_reply};
 use aureole_api::rest::ComponentSignature;
 use aureole_api::{Problem, codes};
 use aureole_telemetry::{TRACEPARENT, adopt, is_on};
-use aureole_verbs::{Caller, Packed, PutPlugin, name_of, perform_sent};
+use aureole_verbs::{Caller, PutPlugin, WireAnswer, name_of, perform_sent};
 use futures::stream::Empty;
 use futures::{Stream, StreamExt as _};
 use tonic::{Request, Response, Status, Streaming};
@@ -30,7 +30,7 @@ pub(crate) struct DeskService {
     uploads: Arc<tokio::sync::Semaphore>,
 }
 
-type Parts = Pin<Box<dyn Stream<Item = Result<v1::BlobPart, Status>> + Send>>;
+type BlobPartStream = Pin<Box<dyn Stream<Item = Result<v1::BlobPart, Status>> + Send>>;
 
 // === impl DeskService ===
 
@@ -69,7 +69,7 @@ impl DeskService {
     async fn perform(
         &self,
         request: Request<v1::VerbCall>,
-    ) -> Result<Result<Packed, Problem>, Status> {
+    ) -> Result<Result<WireAnswer, Problem>, Status> {
         let parent = parent_of(&request);
         let v1::VerbCall {
             verb,
@@ -105,8 +105,8 @@ impl desk_server::Desk for DeskService {
     ) -> Result<Response<v1::VerbReply>, Status> {
         let verb = request.get_ref().verb.clone();
         match self.perform(request).await? {
-            Ok(Packed::Document(document)) => Ok(Response::new(reply(Ok(document))?)),
-            Ok(Packed::Blob(_)) => Err(unknown(&verb)),
+            Ok(WireAnswer::Document(document)) => Ok(Response::new(reply(Ok(document))?)),
+            Ok(WireAnswer::Blob(_)) => Err(unknown(&verb)),
             Err(problem) => Ok(Response::new(reply(Err(problem))?)),
         }
     }
@@ -144,13 +144,16 @@ impl desk_server::Desk for DeskService {
         Ok(Response::new(reply(done)?))
     }
 
-    type FetchStream = Parts;
+    type FetchStream = BlobPartStream;
 
-    async fn fetch(&self, request: Request<v1::VerbCall>) -> Result<Response<Parts>, Status> {
+    async fn fetch(
+        &self,
+        request: Request<v1::VerbCall>,
+    ) -> Result<Response<BlobPartStream>, Status> {
         let verb = request.get_ref().verb.clone();
         let done = match self.perform(request).await? {
-            Ok(Packed::Blob(blob)) => Ok(blob),
-            Ok(Packed::Document(_)) => return Err(unknown(&verb)),
+            Ok(WireAnswer::Blob(blob)) => Ok(blob),
+            Ok(WireAnswer::Document(_)) => return Err(unknown(&verb)),
             Err(problem) => Err(problem),
         };
         let part = |part| v1::BlobPart { part: Some(part) };

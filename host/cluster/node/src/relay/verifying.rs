@@ -46,7 +46,7 @@ type LastAnswer = tokio::sync::Mutex<Option<(Instant, Result<Arc<Statement>, Pro
 type KeyCheck = OnceCell<Result<(), Instant>>;
 
 /// A verb's answer, or `None` if the leader must give it.
-type Answered = Result<Option<Box<dyn Any + Send>>, Problem>;
+type LocalAnswer = Result<Option<Box<dyn Any + Send>>, Problem>;
 
 pub(crate) struct GatewayVerifier {
     verifications: Verifications,
@@ -65,7 +65,7 @@ impl Relay {
         &'a self,
         caller: &'a Caller,
         verb: &'a (dyn Any + Send + Sync),
-    ) -> Option<BoxFuture<'a, Answered>> {
+    ) -> Option<BoxFuture<'a, LocalAnswer>> {
         let verifier = self.verifier.as_ref()?;
         Some(if let Some(one) = verb.downcast_ref::<VerifyProof>() {
             Box::pin(verifier.answer(self, caller, one))
@@ -87,7 +87,12 @@ impl GatewayVerifier {
         }
     }
 
-    async fn answer(&self, relay: &Relay, caller: &Caller, question: &impl Question) -> Answered {
+    async fn answer(
+        &self,
+        relay: &Relay,
+        caller: &Caller,
+        question: &impl Question,
+    ) -> LocalAnswer {
         match self.verify(relay, caller, question).await {
             Err(problem) if problem.is(codes::node::UPGRADING) => Ok(None),
             // The usual path waits for the plugins of a new node.
@@ -96,7 +101,12 @@ impl GatewayVerifier {
         }
     }
 
-    async fn verify(&self, relay: &Relay, caller: &Caller, question: &impl Question) -> Answered {
+    async fn verify(
+        &self,
+        relay: &Relay,
+        caller: &Caller,
+        question: &impl Question,
+    ) -> LocalAnswer {
         let expected = question.expected();
         let known = self.statement(relay, caller, expected, None).await?;
         let facts = &known.facts;

@@ -17,7 +17,7 @@ use crate::limits::{CHECKED_BLOBS_MAX, CHECKED_FOR, SMALL_BLOB_BYTES_MAX};
 
 /// When blobs were last found to have their digest.
 #[derive(Debug, Default)]
-pub(super) struct Checked(BTreeMap<Digest, Instant>);
+pub(super) struct VerifiedBlobs(BTreeMap<Digest, Instant>);
 
 // === impl Depot ===
 
@@ -57,9 +57,9 @@ impl Inner {
     }
 }
 
-// === impl Checked ===
+// === impl VerifiedBlobs ===
 
-impl Checked {
+impl VerifiedBlobs {
     fn holds(&self, digest: &Digest) -> bool {
         self.0
             .get(digest)

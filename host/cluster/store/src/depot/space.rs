@@ -47,7 +47,7 @@ pub struct DepotConfig {
 
 /// Decides what still fits.
 #[derive(Debug)]
-pub(super) struct Room {
+pub(super) struct SpaceGuard {
     dir: PathBuf,
     config: DepotConfig,
 }
@@ -83,9 +83,9 @@ impl Space {
     }
 }
 
-// === impl Room ===
+// === impl SpaceGuard ===
 
-impl Room {
+impl SpaceGuard {
     pub(super) fn new(dir: &Path, config: DepotConfig) -> Self {
         Self {
             dir: dir.to_owned(),

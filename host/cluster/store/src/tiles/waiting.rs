@@ -11,15 +11,15 @@ use crate::limits::{LEAVES_WAITING_MANY, LEAVES_WAITING_MAX};
 
 /// The leaves, in the order in which they were applied.
 #[derive(Debug)]
-pub(super) struct Waiting {
+pub(super) struct PendingLeaves {
     leaves: VecDeque<(u64, Leaf)>,
     /// So many leaves are on disk, or were taken to be written there.
     reached: u64,
 }
 
-// === impl Waiting ===
+// === impl PendingLeaves ===
 
-impl Waiting {
+impl PendingLeaves {
     /// Starts behind a log of a size.
     pub(super) fn behind(size: u64) -> Self {
         Self {

@@ -11,7 +11,7 @@ use super::{Database, all, limit, numbered, task};
 /// More than a killed server takes to recover on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Puts batches of ten, each until it is acknowledged, as the archivist does.
+/// Puts batches of ten, each until it is acknowledged, as the archiver does.
 async fn put_all(archive: SharedArchive, batches: std::ops::Range<u32>) -> u32 {
     let mut failures = 0;
     for batch in batches {

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use prometheus::{Histogram, IntCounter, IntCounterVec, Registry};
 
-use super::words::Words;
+use super::labelled::LabelledSeries;
 use super::{counters, histograms};
 use crate::MeterError;
-use crate::capped::Capped;
+use crate::capped::CappedLabel;
 use crate::limits::{CODES_MAX, STAGE_BUCKETS};
 
 /// The code of a proof that a worker gave out as good and another process found to be none.
@@ -31,13 +31,13 @@ pub struct LeaderMeters(Option<Arc<Families>>);
 
 #[derive(Debug)]
 struct Families {
-    submitted: Words<IntCounter>,
-    ended: Words<IntCounter>,
+    submitted: LabelledSeries<IntCounter>,
+    ended: LabelledSeries<IntCounter>,
     leases: IntCounter,
     /// Attempts that ended without a result, by code: seldom enough to be looked up.
     lost: IntCounterVec,
-    codes: Capped,
-    stages: Words<Histogram>,
+    codes: CappedLabel,
+    stages: LabelledSeries<Histogram>,
     seconds: Histogram,
 }
 
@@ -47,7 +47,7 @@ impl LeaderMeters {
     pub(super) fn new(registry: &Registry) -> Result<Self, MeterError> {
         let tasks = |(name, help), label, words: &[&'static str]| {
             let family = counters(registry, (name, help), &[label])?;
-            Ok::<_, MeterError>(Words::new(&family, words))
+            Ok::<_, MeterError>(LabelledSeries::new(&family, words))
         };
         let none: [&str; 0] = [];
         let leases = (
@@ -86,8 +86,8 @@ impl LeaderMeters {
             )?,
             leases: counters(registry, leases, &[])?.with_label_values(&none),
             lost: counters(registry, lost, &["reason", "retried"])?,
-            codes: Capped::new(CODES_MAX),
-            stages: Words::new(
+            codes: CappedLabel::new(CODES_MAX),
+            stages: LabelledSeries::new(
                 &histograms(registry, stages, &["stage"], &STAGE_BUCKETS)?,
                 &STAGES,
             ),

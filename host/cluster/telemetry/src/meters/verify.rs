@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use prometheus::{Histogram, IntCounter, Registry};
 
-use super::words::Words;
+use super::labelled::LabelledSeries;
 use super::{counters, histograms};
 use crate::MeterError;
 use crate::limits::{BATCH_BUCKETS, REQUEST_BUCKETS};
@@ -18,7 +18,7 @@ pub struct VerifyMeters(Option<Arc<Families>>);
 
 #[derive(Debug)]
 struct Families {
-    proofs: Words<IntCounter>,
+    proofs: LabelledSeries<IntCounter>,
     wait: Histogram,
     batch: Histogram,
 }
@@ -39,7 +39,7 @@ impl VerifyMeters {
         );
         let none: [&str; 0] = [];
         Ok(Self(Some(Arc::new(Families {
-            proofs: Words::new(&counters(registry, proofs, &["result"])?, &RESULTS),
+            proofs: LabelledSeries::new(&counters(registry, proofs, &["result"])?, &RESULTS),
             wait: histograms(registry, wait, &[], &REQUEST_BUCKETS)?.with_label_values(&none),
             batch: histograms(registry, batch, &[], &BATCH_BUCKETS)?.with_label_values(&none),
         }))))

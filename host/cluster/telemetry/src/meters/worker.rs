@@ -7,7 +7,7 @@ use prometheus::{HistogramVec, IntCounter, IntCounterVec, Registry};
 
 use super::{counters, histograms};
 use crate::MeterError;
-use crate::capped::Capped;
+use crate::capped::CappedLabel;
 use crate::limits::{CODES_MAX, STAGE_BUCKETS};
 
 /// The worker's meters. The default is silent.
@@ -19,7 +19,7 @@ struct Families {
     /// Three kinds of work, five ends.
     attempts: IntCounterVec,
     refusals: IntCounterVec,
-    codes: Capped,
+    codes: CappedLabel,
     stages: HistogramVec,
     /// Three caches, two results.
     caches: IntCounterVec,
@@ -73,7 +73,7 @@ impl WorkerMeters {
                 ),
                 &["reason"],
             )?,
-            codes: Capped::new(CODES_MAX),
+            codes: CappedLabel::new(CODES_MAX),
             stages: histograms(
                 registry,
                 (

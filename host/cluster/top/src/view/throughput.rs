@@ -56,8 +56,8 @@ fn stages(app: &App, frame: &Frame, area: Rect, buffer: &mut Buffer) {
     let rows = frame.recent.stages.iter().map(|times| {
         Row::new([
             times.stage.to_owned(),
-            span_of(times.half_ms),
-            span_of(times.most_ms),
+            span_of(times.p50_ms),
+            span_of(times.p95_ms),
         ])
     });
     let widths = [

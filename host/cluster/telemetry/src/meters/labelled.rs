@@ -5,11 +5,11 @@ use prometheus::core::{MetricVec, MetricVecBuilder};
 
 /// The series of a family by their words, of which there are few.
 #[derive(Debug)]
-pub(super) struct Words<M>(Vec<(&'static str, M)>);
+pub(super) struct LabelledSeries<M>(Vec<(&'static str, M)>);
 
-// === impl Words ===
+// === impl LabelledSeries ===
 
-impl<M> Words<M> {
+impl<M> LabelledSeries<M> {
     pub(super) fn new<B>(family: &MetricVec<B>, words: &[&'static str]) -> Self
     where
         B: MetricVecBuilder<M = M>,
