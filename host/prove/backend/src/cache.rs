@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn others_make_room_for_one_that_is_to_be_used() {
+    fn making_room_for_a_key_evicts_only_other_keys() {
         let cache = KeyCache::new(100);
         for number in 1..=3 {
             cache.put(digest(number), "key", 30);

@@ -98,7 +98,7 @@ fn checked<C: Circuit<Fp>>(circuit: &C, k: u32) -> CheckedCircuit {
 }
 
 #[test]
-fn what_gates_take_is_estimated_too() {
+fn the_memory_estimate_covers_gate_expressions() {
     let dir = concat!(env!("CARGO_TARGET_TMPDIR"), "/prover-params");
     let backend = Halo2Ipa::new(ParamsDir::open(dir).unwrap(), 1 << 30);
     let holds = |peak: u64, bound: u64| {

@@ -225,7 +225,7 @@ impl Case for WithoutZero {
 }
 
 #[test]
-fn what_fails_on_rows_that_no_region_uses_is_found_without_a_witness() {
+fn failures_on_unused_rows_are_found_without_a_witness() {
     fn unused<C: Case>() -> Result<(), Unsatisfied> {
         let annotations = record::annotations(&C::empty()).unwrap();
         check_unused_rows(&recorded::<C>(), &annotations)

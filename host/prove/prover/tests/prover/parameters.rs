@@ -65,7 +65,7 @@ fn only_missing_and_damaged_files_are_generated() {
 }
 
 #[test]
-fn what_several_make_at_the_same_time_is_made_once() {
+fn concurrent_callers_generate_each_parameter_file_once() {
     let dir = TempDir::new().unwrap();
     assert!(ParamsDir::open(dir.path()).unwrap().lacks(3..=8));
     let makers: Vec<_> = (0..4)
