@@ -124,7 +124,7 @@ fn only_the_trees_own_leaves_pass_at_their_own_places() {
 }
 
 #[test]
-fn a_place_behind_the_last_leaf_is_none() {
+fn an_index_beyond_the_last_leaf_is_refused() {
     // The third leaf happens to be a hash, so a path through it leads to the root.
     let inner = [Fr::from(7), Fr::from(8)];
     let leaves = [Fr::from(1), Fr::from(2), poseidon(inner)];

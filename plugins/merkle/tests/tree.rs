@@ -154,7 +154,7 @@ fn a_full_tree_has_no_empty_nodes() {
 }
 
 #[test]
-fn what_is_no_tree_or_no_leaf_is_refused_with_the_limit() {
+fn an_invalid_depth_or_index_is_refused_with_the_limit() {
     assert_eq!(root(&[leaf(0)], 0), Err(TreeError::Depth { depth: 0 }));
     assert_eq!(root(&[leaf(0)], 33), Err(TreeError::Depth { depth: 33 }));
     assert_eq!(root(&[], 1), Err(TreeError::NoLeaves));

@@ -76,7 +76,7 @@ fn an_element_means_the_same_in_decimal_and_in_short_hexadecimal() {
 }
 
 #[test]
-fn what_is_no_field_element_is_refused_at_its_place() {
+fn an_invalid_field_element_is_refused_with_its_path() {
     let modulus = "0x40000000000000000000000000000000224698fc094cf91b992d30ed00000001";
     for (bad, cause) in [
         ("", "must be a field element"),

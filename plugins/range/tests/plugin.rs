@@ -84,7 +84,7 @@ fn the_largest_numbers_are_decimal_strings() {
 }
 
 #[test]
-fn what_is_no_whole_number_is_refused_at_its_place() {
+fn an_invalid_integer_is_refused_with_its_path() {
     for bad in [
         json!("007"),
         json!("+7"),
