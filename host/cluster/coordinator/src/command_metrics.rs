@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn an_attempt_without_a_result_counts_by_its_code_and_by_what_follows() {
+    fn a_lost_attempt_is_counted_by_reason_and_by_whether_it_is_retried() {
         let ended = |requeued| Outcome::AttemptEnded {
             requeued,
             stop: Vec::new(),
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_refused_or_known_before_counts_nothing() {
+    fn refused_and_duplicate_commands_change_no_metric() {
         let cancel = Command::from(CancelTask { task: TASK, now: 1 });
         let refused = Outcome::Refused(Refusal::UnknownTask(TASK));
         let known = Outcome::TaskSubmitted {

@@ -93,7 +93,7 @@ fn the_stores_pass_openrafts_suite() {
 }
 
 #[tokio::test]
-async fn what_was_appended_is_there_after_reopening() {
+async fn entries_and_the_vote_survive_reopening_the_log() {
     let dir = tempfile::tempdir().unwrap();
     let entries = vec![
         membership_ent::<Types>(1, 1, 1, vec![[1].into()]),
@@ -333,7 +333,7 @@ async fn a_member_that_was_killed_while_it_installed_a_snapshot_starts_from_it()
 }
 
 #[tokio::test]
-async fn what_was_received_stays_until_raft_has_decided_about_all_it_was_given() {
+async fn a_snapshot_received_twice_stays_on_disk_until_raft_has_handled_both() {
     let (here, there) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let mut leader = machine(&there).unwrap();
     leader.apply(vec![register(1, "a")]).await.unwrap();
@@ -425,7 +425,7 @@ async fn one_flipped_bit_in_a_snapshot_is_noticed_anywhere() {
 }
 
 #[tokio::test]
-async fn a_snapshot_is_read_for_who_needs_it_and_written_anew_if_it_is_damaged() {
+async fn a_snapshot_is_read_lazily_and_rebuilt_if_it_is_damaged() {
     let dir = tempfile::tempdir().unwrap();
     let mut machine = machine(&dir).unwrap();
     machine.apply(vec![register(1, "a")]).await.unwrap();

@@ -199,7 +199,7 @@ async fn a_record_that_others_follow_cannot_be_unfinished() {
 }
 
 #[tokio::test]
-async fn what_an_unfinished_record_left_is_gone_after_the_next_start() {
+async fn a_torn_record_is_discarded_at_the_next_start() {
     let (dir, good, mut before) = log().await;
     let newest = newest(&good);
     let mut torn = good.clone();

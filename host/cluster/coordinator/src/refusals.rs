@@ -107,7 +107,7 @@ fn entry(index: u64) -> Entry {
 }
 
 #[tokio::test]
-async fn what_is_meant_for_another_member_is_refused() {
+async fn a_message_for_another_cluster_or_member_is_refused() {
     let alone = SingleMember::at("").await;
     let (code, message) = alone.send(None, Vec::new()).await;
     assert_eq!(code, Code::InvalidArgument, "{message}");

@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_seed_gives_the_same_chance_each_time_and_the_system_never() {
+    async fn only_a_seeded_rng_repeats_its_numbers() {
         assert_ne!(draw(), draw());
         let first = seeded(7, async { draw() }).await;
         assert_eq!(seeded(7, async { draw() }).await, first);
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_and_halves_come_from_the_same_stream() {
+    fn fill_bytes_and_next_u32_agree_with_next_u64() {
         let mut bytes = [0; 8];
         SplitMix64(3).fill_bytes(&mut bytes);
         assert_eq!(u64::from_le_bytes(bytes), SplitMix64(3).next_u64());

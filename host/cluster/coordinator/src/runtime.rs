@@ -165,12 +165,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn on_one_thread_work_is_done_on_the_spot() {
+    async fn blocking_work_runs_inline_on_a_single_threaded_runtime() {
         assert!(is_done_here().await);
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-    async fn on_several_threads_work_is_done_apart() {
+    async fn blocking_work_moves_to_another_thread_on_a_multi_threaded_runtime() {
         assert!(!is_done_here().await);
     }
 

@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_goes_when_there_are_too_many() {
+    fn the_oldest_trace_context_is_evicted_at_the_limit() {
         let traces = TraceContexts::default();
         for number in 0..=TRACES_MAX {
             traces.follow(task(number), number.to_string());
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn a_task_that_is_followed_again_stands_once() {
+    fn a_task_has_one_trace_context_however_often_it_is_added() {
         let traces = TraceContexts::default();
         for _ in 0..TRACES_MAX + 2 {
             traces.follow(task(1), "again".to_owned());

@@ -20,7 +20,7 @@ use aureole_coordinator::MemberError;
 use crate::group::{Group, numbered, until};
 
 #[tokio::test]
-async fn a_successor_that_nobody_hears_does_not_take_over() {
+async fn a_leadership_transfer_fails_if_the_successor_cannot_request_votes() {
     let group = Group::of(3).await;
     group.submit(numbered(0)).await;
     let leader = group.leader().await;

@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_peer_that_was_left_out_is_asked_when_nobody_else_has_the_blob() {
+    async fn a_peer_with_an_open_breaker_is_tried_if_no_other_peer_has_the_blob() {
         let (breakers, back, _) = known().await;
         back.down.store(false, Ordering::SeqCst);
         let empty = Arc::new(Counting::default());

@@ -369,7 +369,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nonsense_is_no_answer() {
+    async fn a_malformed_response_from_a_peer_is_an_error() {
         let (peer, digest) = (faulty_peer().await, Digest::of(b"x"));
         let task = TaskId::from_bytes([1; 16]);
         let few = peer.has(&[digest]).await.unwrap_err();

@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn the_tally_is_of_the_set_that_lacks_most() {
+    fn the_quorum_count_reports_the_voter_set_that_lacks_the_most() {
         let members = [1, 2].into();
         assert_eq!(group(&[&[1, 2, 3], &[3, 4, 5]]).tally(&members), (0, 2, 3));
         assert_eq!(group(&[]).tally(&members), (0, 1, 0));

@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn rafts_thread_does_not_wait_for_the_time() {
+    async fn a_slow_clock_does_not_block_the_raft_thread() {
         let dir = tempfile::tempdir().unwrap();
         let mut config = Config::new(1, dir.path().join("raft"));
         config.cluster = "tests".to_owned();

@@ -97,7 +97,7 @@ async fn a_log_is_a_whole_number_of_chunks_and_shrinks_when_it_is_purged() {
 }
 
 #[tokio::test]
-async fn a_vote_gives_back_what_was_dropped_too() {
+async fn saving_a_vote_also_compacts_the_log_file() {
     let dir = tempfile::tempdir().unwrap();
     let mut log = LogStore::open(dir.path()).unwrap();
     // A member without a majority purges nothing, and each of its votes takes a sector. Truncated
@@ -146,7 +146,7 @@ async fn old_entries_are_read_from_the_file_and_checked_again() {
 }
 
 #[tokio::test]
-async fn who_led_when_its_process_ended_has_to_be_elected_anew() {
+async fn a_restarted_leader_must_be_elected_again() {
     let dir = tempfile::tempdir().unwrap();
     let of_another = Vote::new_committed(6, 2);
     let own = Vote::new_committed(7, 1);

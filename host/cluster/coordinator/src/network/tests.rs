@@ -196,7 +196,7 @@ fn blank(index: u64) -> Entry {
 }
 
 #[tokio::test]
-async fn every_answer_is_the_members_own() {
+async fn append_responses_reach_raft_unchanged() {
     let mut way = Connection::new().await;
     let higher = Vote::new_committed(7, 3);
     for has_entry in [true, false] {
@@ -258,7 +258,7 @@ async fn entries_that_do_not_pass_a_slow_link_in_time_are_sent_in_smaller_append
 }
 
 #[tokio::test]
-async fn no_snapshot_is_read_for_a_member_that_does_not_say_who_it_is() {
+async fn no_snapshot_is_read_for_a_member_that_fails_the_handshake() {
     let mut way = Connection::new().await;
     let file = SnapshotFile::open(way.dir.path()).unwrap();
     let snapshot = Snapshot {
@@ -287,7 +287,7 @@ async fn a_member_that_is_down_fails_a_read_when_the_others_have_had_time_to_ans
 }
 
 #[tokio::test]
-async fn the_way_to_a_member_is_rafts_whoever_goes_it_first() {
+async fn a_connection_to_a_member_is_always_opened_on_the_raft_runtime() {
     let dir = tempfile::tempdir().unwrap();
     let log = LogStore::open(dir.path()).unwrap();
     let identity = Identity::draw("tests", 1).unwrap();

@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn rot_is_damage() {
+    fn a_flipped_bit_or_a_truncated_tile_counts_as_damage() {
         for name in ["tile/0/000.p/9", "tile/entries/000.p/9"] {
             let (dir, log) = grown(9);
             assert!(!is_damaged(&log));
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tile_that_cannot_be_read_or_is_not_there_is_none() {
+    fn a_missing_or_unreadable_tile_does_not_count_as_damage() {
         for name in ["tile/0/000.p/9", "tile/entries/000.p/9"] {
             let (dir, log) = grown(9);
             let path = dir.path().join(name);
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn two_leaves_of_a_task_are_none() {
+    fn a_duplicate_leaf_does_not_count_as_damage() {
         let (_dir, log) = grown(3);
         let again = log.leaf(1).unwrap();
         log.append(3, again);
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_that_a_second_reading_does_not_see_is_none() {
+    fn damage_counts_only_if_a_second_read_confirms_it() {
         let found = || {
             let tile = Tile::hashes(0, 0, 9).unwrap();
             Err(Finding::Audit(AuditError::Tile { tile }))

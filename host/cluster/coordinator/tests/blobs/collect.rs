@@ -85,7 +85,7 @@ async fn a_member_that_is_down_does_not_keep_the_others_from_it() {
 }
 
 #[tokio::test]
-async fn while_one_root_does_not_know_nothing_is_removed() {
+async fn garbage_collection_removes_nothing_if_a_source_of_roots_fails() {
     let town = BlobCluster::of(1).await;
     let member = town.member(1);
     let orphan = member.replicated.put("orphan".into()).await.unwrap();
@@ -99,7 +99,7 @@ async fn while_one_root_does_not_know_nothing_is_removed() {
 }
 
 #[tokio::test]
-async fn a_member_that_knows_no_leader_does_not_know_what_is_referred_to() {
+async fn garbage_collection_fails_without_a_leader() {
     let town = BlobCluster::of(1).await;
     let member = town.member(1);
     member.coordinator.shutdown().await;

@@ -212,7 +212,7 @@ async fn a_member_without_others_makes_lost_tiles_anew_and_names_leaves_that_mus
 }
 
 #[tokio::test]
-async fn a_tile_that_somebody_could_not_read_is_read_again_and_told() {
+async fn a_suspected_tile_triggers_an_audit_that_reports_it() {
     let town = town(2, 4).await;
     let log = town.member(1).coordinator.log();
     log.settle().unwrap();
@@ -300,7 +300,7 @@ async fn a_checkpoint_covers_what_is_asked_for_and_is_signed_once() {
 }
 
 #[tokio::test]
-async fn nothing_is_signed_that_does_not_continue_what_was_signed() {
+async fn a_checkpoint_is_signed_only_if_it_extends_the_previous_one() {
     let mut town = town(1, 2).await;
     let checkpoint_signer = checkpoint_signer(town.member(1));
     checkpoint_signer.covering(2).await.unwrap();
@@ -327,7 +327,7 @@ async fn nothing_is_signed_that_does_not_continue_what_was_signed() {
 }
 
 #[tokio::test]
-async fn a_checkpoint_of_another_history_or_of_nobody_is_not_taken_over() {
+async fn a_checkpoint_with_another_root_or_an_unknown_key_is_not_adopted() {
     let town = town(1, 3).await;
     let member = town.member(1);
     let checkpoint_signer = checkpoint_signer(member);

@@ -67,7 +67,7 @@ async fn one_of_three_down_hinders_no_put_and_two_hinder_all() {
 }
 
 #[tokio::test]
-async fn a_group_of_one_needs_nobody() {
+async fn a_single_member_stores_blobs_without_peers() {
     let town = BlobCluster::of(1).await;
     let digest = town.member(1).replicated.put("bytes".into()).await.unwrap();
     assert_eq!(town.holders(&digest).await, [1]);
@@ -113,7 +113,7 @@ async fn a_full_disk_counts_for_nothing() {
 }
 
 #[tokio::test]
-async fn a_member_asks_the_others_before_it_says_no() {
+async fn a_member_asks_its_peers_before_it_reports_a_blob_as_not_found() {
     let mut town = BlobCluster::of(3).await;
     let digest = town
         .member(1)

@@ -64,7 +64,7 @@ async fn a_member_that_lost_its_disk_gets_everything_back() {
 }
 
 #[tokio::test]
-async fn what_an_event_names_is_pulled_without_waiting_for_a_round() {
+async fn a_newly_referenced_blob_is_fetched_before_the_next_repair_round() {
     let mut town = BlobCluster::of(2).await;
     let maintainer = town.member(2).keep();
     let named = town.make_ready().await;
@@ -103,7 +103,7 @@ async fn a_flipped_bit_is_never_served_and_is_mended_when_it_is_met() {
 }
 
 #[tokio::test]
-async fn rot_that_nobody_met_is_found_by_rereading() {
+async fn scrubbing_finds_and_repairs_a_corrupt_blob() {
     let town = BlobCluster::of(2).await;
     let digest = precious(&town).await;
     town.member(2).flip(&digest);
@@ -118,7 +118,7 @@ async fn rot_that_nobody_met_is_found_by_rereading() {
 }
 
 #[tokio::test]
-async fn what_a_bad_sector_has_taken_comes_from_another_member() {
+async fn a_blob_on_a_bad_sector_is_restored_from_another_member() {
     let town = BlobCluster::of(2).await;
     let digest = precious(&town).await;
     let file = town.member(2).file_of(&digest);
@@ -145,7 +145,7 @@ async fn what_a_bad_sector_has_taken_comes_from_another_member() {
 }
 
 #[tokio::test]
-async fn rot_on_every_disk_is_an_error_and_not_an_answer() {
+async fn reading_a_blob_that_is_corrupt_on_every_disk_fails() {
     let town = BlobCluster::of(2).await;
     let digest = precious(&town).await;
     town.member(1).flip(&digest);

@@ -26,7 +26,7 @@ fn part(digest: &Digest, offset: u64, length: u64) -> v1::GetBlobRequest {
 }
 
 #[tokio::test]
-async fn a_worker_puts_on_a_majority_and_gets_from_whoever_it_asks() {
+async fn a_workers_blob_reaches_a_majority_and_any_member_serves_it() {
     let town = BlobCluster::of(3).await;
     let bytes = Bytes::from(vec![7; 600_000]);
     let digest = Digest::of(&bytes);
@@ -127,7 +127,7 @@ async fn bytes_that_are_not_those_announced_are_refused() {
 }
 
 #[tokio::test]
-async fn what_is_no_digest_task_or_key_is_refused() {
+async fn malformed_digests_task_ids_and_keys_are_refused() {
     let town = BlobCluster::of(1).await;
     let mut blobs = client(&town, 1);
     let short = v1::GetBlobRequest::default();

@@ -71,7 +71,7 @@ impl Subscriber for ErrorCounter {
 }
 
 #[tokio::test]
-async fn changes_of_the_group_are_acts_of_whoever_asked_whichever_member_was_asked() {
+async fn the_audit_trail_names_the_operator_of_a_forwarded_membership_change() {
     let mut group = Group::of(3).await;
     let address = group.seat(4).await;
     group.start(4).await;
@@ -114,7 +114,7 @@ async fn changes_of_the_group_are_acts_of_whoever_asked_whichever_member_was_ask
 }
 
 #[tokio::test]
-async fn only_a_member_says_whose_act_it_is() {
+async fn only_a_member_may_set_the_actor_of_an_audit_entry() {
     let group = Group::of(3).await;
     let before = group.leader().await;
     let next = before.id() % 3 + 1;

@@ -198,7 +198,7 @@ async fn running_and_queued_proofs_fail_with_their_circuit_also_under_the_next_l
 }
 
 #[tokio::test]
-async fn the_first_workers_word_outlasts_the_leader_and_the_second_completes_the_task() {
+async fn the_first_workers_key_survives_a_restart_and_the_second_worker_confirms_it() {
     let node = Node::ready().await;
     let (mut first, mut second) = (node.join("a").await, node.join("b").await);
     register(&node).await;
@@ -236,7 +236,7 @@ async fn a_third_worker_decides_between_two_keys() {
 }
 
 #[tokio::test]
-async fn only_its_own_word_makes_the_second_worker_too_small() {
+async fn the_second_worker_counts_as_too_small_only_after_its_own_report() {
     for is_true in [false, true] {
         let node = Node::ready().await;
         let request = v1::JoinRequest {

@@ -55,7 +55,7 @@ async fn any_member_that_has_caught_up_shows_what_was_acknowledged_before() {
 }
 
 #[tokio::test]
-async fn a_member_that_started_with_a_wrong_clock_goes_by_the_leaders() {
+async fn a_member_with_a_wrong_clock_adopts_the_leaders_time() {
     let mut group = Group::of(3).await;
     let leader = group.leader().await;
     let late = leader.id() % 3 + 1;
@@ -214,7 +214,7 @@ async fn a_leader_without_a_majority_acknowledges_and_shows_nothing() {
 }
 
 #[tokio::test]
-async fn a_follower_that_was_cut_off_comes_back_without_an_uproar() {
+async fn a_partitioned_follower_rejoins_without_raising_its_term() {
     let group = Group::of(3).await;
     let leader = group.leader().await.id();
     let (cut, _) = group

@@ -108,7 +108,7 @@ fn kill_after(dir: &Path, acknowledgements: usize) -> Vec<TaskId> {
 }
 
 #[test]
-fn what_was_acknowledged_survives_sigkill() {
+fn acknowledged_tasks_survive_sigkill() {
     let dir = tempfile::tempdir().unwrap();
     let mut acknowledged = BTreeSet::new();
     for round in 0..ROUNDS {

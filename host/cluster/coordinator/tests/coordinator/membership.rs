@@ -469,7 +469,7 @@ async fn operators_ask_any_member_over_the_wire() {
 }
 
 #[tokio::test]
-async fn what_too_few_members_can_decide_is_said_and_not_waited_for_for_ever() {
+async fn membership_changes_fail_instead_of_hanging_when_members_are_unreachable() {
     let mut group = Group::of(3).await;
     let leader = group.leader().await;
     let down = leader.id() % 3 + 1;

@@ -115,7 +115,7 @@ async fn take(node: &Node, command: Command) {
 }
 
 #[tokio::test]
-async fn those_who_wait_for_a_rejected_circuit_are_told() {
+async fn waiting_tasks_get_the_error_of_their_rejected_circuit() {
     let node = Node::ready().await;
     one_waits_for_a_preparation(&node).await;
     let mut worker = node.join("w").await;
@@ -126,7 +126,7 @@ async fn those_who_wait_for_a_rejected_circuit_are_told() {
 }
 
 #[tokio::test]
-async fn those_who_wait_for_a_circuit_whose_key_is_revoked_are_told() {
+async fn waiting_tasks_fail_with_an_event_if_their_circuits_key_is_revoked() {
     let node = Node::ready().await;
     let revoke = Command::from(RevokeVerifyingKey {
         key: facts().key_digest,

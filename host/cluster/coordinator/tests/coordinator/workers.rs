@@ -389,7 +389,7 @@ async fn after_a_cancel_was_acknowledged_no_proof_of_the_task_is_served() {
 }
 
 #[tokio::test]
-async fn a_lease_of_the_reign_before_has_a_whole_lease_from_the_election() {
+async fn a_new_leader_renews_inherited_leases_in_full() {
     let node = Node::ready().await;
     let mut worker = node.join("w").await;
     let _ = node.submit(1).await;

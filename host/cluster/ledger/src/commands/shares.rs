@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn shares_are_looked_over_when_a_tenant_is_new_and_at_no_other_lease() {
+    fn fair_shares_are_pruned_only_when_a_new_tenant_is_charged() {
         let mut state = State::default();
         for number in 0..=SHARES_KEPT {
             state.charge(&tenant(number), 10, 1);

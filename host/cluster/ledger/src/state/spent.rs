@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn when_all_are_too_many_whoever_has_most_makes_room() {
+    fn at_the_total_limit_the_tenant_with_most_keys_loses_its_oldest() {
         let mut spent = SpentKeys::default();
         add(&mut spent, "quiet", [1]);
         add(&mut spent, "busy", 10..14);
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_no_key_left_takes_no_room() {
+    fn a_tenant_whose_keys_have_all_expired_is_removed() {
         let mut spent = SpentKeys::default();
         add(&mut spent, "a", [1, 2]);
         // The key is used again after it expired: the later use counts.

@@ -141,7 +141,7 @@ fn a_charge_of_an_earlier_window_is_not_taken_from_the_fresh_one() {
 }
 
 #[test]
-fn what_is_used_for_good_never_goes_back() {
+fn settled_usage_never_decreases() {
     let (mut ledger, _, before) = with_proofs(&[1, 2, 3]);
     let settled = |ledger: &Ledger| {
         let usage = ledger.state.settled_usage();

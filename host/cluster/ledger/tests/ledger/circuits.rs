@@ -82,7 +82,7 @@ fn a_proof_waits_for_its_circuit() {
 }
 
 #[test]
-fn a_rejected_circuit_fails_those_who_wait_and_refuses_newcomers() {
+fn a_rejected_circuit_fails_its_waiting_tasks_and_refuses_new_ones() {
     let mut ledger = Ledger::with_plugin("component");
     let command = ledger.circuit_command("component", "params", 1);
     let _ = ledger.apply(&command);

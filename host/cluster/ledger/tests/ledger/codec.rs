@@ -213,7 +213,7 @@ fn the_log_of_a_release_still_gives_its_snapshot() {
 }
 
 #[test]
-fn a_state_is_written_as_the_oldest_build_reads_it_that_its_cluster_may_have() {
+fn the_state_is_encoded_in_the_format_of_the_clusters_level() {
     let mut ledger = Ledger::with_proof();
     for (level, version) in (0..=LEVEL).zip([6_u16, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17]) {
         let _ = ledger.apply(&RaiseLevel { level }.into());
@@ -247,7 +247,7 @@ fn has_variants<T: DeserializeOwned>(by_level: [usize; LEVELS]) {
 /// released. A command whose meaning depends on a variant inside it has that variant's level: see
 /// `Command::level`.
 #[test]
-fn each_level_has_its_commands_and_what_stands_in_them() {
+fn the_number_of_enum_variants_is_pinned_for_each_level() {
     has_variants::<Command>([34, 36, 36, 37, 38, 40, 41, 43, 44, 46, 49]);
     has_variants::<Act>([12, 13, 13, 13, 13, 13, 13, 13, 13, 13, 14]);
     has_variants::<Completion>([3; LEVELS]);
@@ -275,7 +275,7 @@ fn each_level_has_its_facts() {
 }
 
 #[test]
-fn what_came_with_a_level_says_so() {
+fn a_command_reports_the_level_that_it_needs() {
     let ledger = Ledger::new();
     let command = ledger.circuit_command("component", "params", 1);
     assert_eq!(command.level(), 0);

@@ -63,7 +63,7 @@ fn an_accepted_proof_has_a_leaf_that_says_what_was_accepted() {
 }
 
 #[test]
-fn the_same_public_inputs_look_like_nothing_known_in_the_log() {
+fn the_log_hides_public_inputs_behind_a_salt() {
     let mut leaves = Vec::new();
     for salt in [1, 2] {
         let mut ledger = Ledger::with_proof();
@@ -94,7 +94,7 @@ fn a_completion_sent_again_with_another_salt_has_no_second_leaf() {
 }
 
 #[test]
-fn what_is_no_accepted_proof_has_no_leaf() {
+fn only_accepted_proofs_get_a_leaf() {
     let mut ledger = Ledger::with_proof();
     assert_eq!(
         ledger.state.log().size(),

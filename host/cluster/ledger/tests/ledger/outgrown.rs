@@ -83,7 +83,7 @@ fn workers_that_are_too_small_never_use_up_a_tasks_attempts() {
 }
 
 #[test]
-fn a_worker_that_says_so_for_ever_ends_the_task_at_last() {
+fn repeated_reports_of_too_little_memory_exhaust_a_tasks_attempts() {
     let mut ledger = Ledger::new();
     let _ = ledger.register_plugin("large", 1);
     // It says that it lacks what it has.
@@ -99,7 +99,7 @@ fn a_worker_that_says_so_for_ever_ends_the_task_at_last() {
 }
 
 #[test]
-fn a_worker_that_says_a_proof_needs_more_than_anybody_has_does_not_make_it_wait() {
+fn an_exaggerated_memory_report_does_not_keep_a_proof_from_other_workers() {
     let unknown = MEMORY_ASSUMED_BYTES * MEMORY_CORRECTION_MAX;
     for (predicted, enough) in [(GIB, GIB), (0, unknown)] {
         let (mut ledger, _) = Ledger::with_circuit();
@@ -114,7 +114,7 @@ fn a_worker_that_says_a_proof_needs_more_than_anybody_has_does_not_make_it_wait(
 }
 
 #[test]
-fn what_no_worker_has_the_memory_for_is_refused_with_the_figures() {
+fn a_task_too_large_for_all_workers_is_refused_with_both_sizes() {
     let mut ledger = outgrown();
     let workers = [small(), view("middle", 1, 1, 2 * GIB)];
     let wait = explain(&ledger.state, ledger.now, &task_id(1), &workers, &UNKNOWN);
@@ -165,7 +165,7 @@ fn a_new_leader_gives_larger_workers_time_to_come_back() {
 }
 
 #[test]
-fn a_preparation_is_refused_like_an_upload_and_so_is_who_waits_for_it() {
+fn an_oversized_preparation_rejects_its_circuit_and_fails_its_waiting_tasks() {
     let mut ledger = Ledger::with_plugin("component");
     let _ = ledger.apply(&ledger.circuit_command("component", "large", 1));
     let circuit = CircuitId::of(&digest("component"), &digest("large"));
@@ -183,7 +183,7 @@ fn a_preparation_is_refused_like_an_upload_and_so_is_who_waits_for_it() {
 }
 
 #[test]
-fn others_of_its_kind_go_on_beside_one_that_waits_for_a_larger_worker() {
+fn a_task_that_waits_for_a_larger_worker_does_not_block_the_queue() {
     let mut ledger = outgrown();
     let _ = ledger.register_plugin("ordinary", 2);
     let leased = ledger.run(&[small()]);
@@ -206,7 +206,7 @@ fn a_refusal_needs_a_task_that_waits_for_more_than_there_is() {
 }
 
 #[test]
-fn a_worker_in_quarantine_is_nobody_to_wait_for() {
+fn a_task_does_not_wait_for_a_quarantined_worker() {
     let mut ledger = outgrown();
     ledger.now += LARGER_WORKER_WAIT_MS;
     let large = view("large", 1, 1, 4 * GIB);
@@ -221,7 +221,7 @@ fn a_worker_in_quarantine_is_nobody_to_wait_for() {
 }
 
 #[test]
-fn what_a_task_needs_is_a_part_of_the_state_until_it_has_ended() {
+fn a_tasks_memory_need_stays_in_the_state_until_the_task_ends() {
     let mut ledger = outgrown();
     let bytes = ledger.state.encode().unwrap();
     assert_ne!(bytes.last(), Some(&0), "the last map has an entry");

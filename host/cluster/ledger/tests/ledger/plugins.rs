@@ -264,7 +264,7 @@ fn versions_are_listed_newest_first_and_only_ready_ones_are_latest() {
 }
 
 #[test]
-fn what_is_unknown_or_too_large_is_refused() {
+fn unknown_and_oversized_plugins_are_refused() {
     let mut ledger = Ledger::new();
     let command = retire(&ledger, "nothing");
     assert_eq!(

@@ -265,7 +265,7 @@ fn a_tenant_has_its_share_of_the_circuits_whoever_published_the_plugin() {
 }
 
 #[test]
-fn what_is_under_way_takes_room_before_it_is_here() {
+fn pending_uploads_count_against_quotas() {
     let (mut ledger, known) = Ledger::with_circuit();
     let tenant = TenantId::default();
     let held = ledger.state.holdings(&tenant);

@@ -91,7 +91,7 @@ fn a_clock_that_may_be_right_is_left_as_it_is() {
 }
 
 #[test]
-fn the_facts_keep_the_newest_time_of_what_changed_something() {
+fn the_ledgers_time_never_goes_back_and_ignores_refused_commands() {
     let mut ledger = Ledger::with_proof();
     let submitted = ledger.state.time();
     assert_eq!(submitted, ledger.now);

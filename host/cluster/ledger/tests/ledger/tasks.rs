@@ -120,7 +120,7 @@ fn an_idempotency_key_stands_for_one_request() {
 }
 
 #[test]
-fn a_key_stands_for_its_task_until_a_day_after_the_end_whoever_has_the_task() {
+fn an_idempotency_key_lasts_a_day_after_its_task_ends_even_if_the_task_is_forgotten() {
     let (mut ledger, circuit) = Ledger::with_circuit();
     let (key, other) = (
         idempotency("key", "request"),

@@ -143,7 +143,7 @@ fn a_tenant_is_made_changed_and_made_again_without_a_change() {
 }
 
 #[test]
-fn a_weight_is_the_tenants_whoever_sets_it() {
+fn set_weight_updates_the_fair_share_and_the_tenants_record() {
     let mut ledger = Ledger::new();
     make(&mut ledger, "acme", Quotas::default());
     let heavy = Command::from(SetWeight {
@@ -182,7 +182,7 @@ fn a_key_opens_until_it_is_revoked_or_expires() {
 }
 
 #[test]
-fn a_key_that_cannot_be_is_refused() {
+fn invalid_api_key_commands_are_refused() {
     let mut ledger = Ledger::new();
     let now = ledger.now;
     let foreign = create(key(1, "nobody", now));
@@ -427,7 +427,7 @@ fn a_task_of_a_circuit_that_is_not_shared_is_refused_as_unknown() {
 }
 
 #[test]
-fn sharing_what_is_not_held_or_with_whom_there_is_not_is_refused() {
+fn sharing_needs_an_own_inspected_plugin_and_known_tenants() {
     let mut ledger = Ledger::new();
     make(&mut ledger, "acme", Quotas::default());
     make(&mut ledger, "beta", Quotas::default());
@@ -457,7 +457,7 @@ fn sharing_what_is_not_held_or_with_whom_there_is_not_is_refused() {
 }
 
 #[test]
-fn names_are_each_tenants_own_and_a_public_one_is_everybodys() {
+fn plugin_names_are_per_tenant_and_public_names_are_unique() {
     let mut ledger = Ledger::new();
     for name in ["acme", "beta", "gamma"] {
         make(&mut ledger, name, Quotas::default());
@@ -493,7 +493,7 @@ fn names_are_each_tenants_own_and_a_public_one_is_everybodys() {
 }
 
 #[test]
-fn nobody_comes_in_the_place_of_another_who_shares_a_plugin_of_the_name() {
+fn a_tenant_cannot_take_over_the_name_of_another_tenants_shared_plugin() {
     let mut ledger = Ledger::new();
     for name in ["acme", "beta", "gamma"] {
         make(&mut ledger, name, Quotas::default());

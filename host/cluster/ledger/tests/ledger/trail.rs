@@ -78,7 +78,7 @@ fn without_an_archive_the_oldest_acts_are_forgotten_at_a_bound() {
 }
 
 #[test]
-fn a_revoked_key_and_a_worker_trusted_again_are_acts_of_somebody_once() {
+fn revoking_a_key_and_trusting_a_worker_are_audited_once() {
     let mut ledger = Ledger::with_proof();
     let attempt = ledger.lease(1, "liar");
     let _ = ledger.fail(attempt, "liar", codes::PROOF_INVALID, true);
@@ -111,7 +111,7 @@ fn a_revoked_key_and_a_worker_trusted_again_are_acts_of_somebody_once() {
 }
 
 #[test]
-fn an_act_that_was_done_elsewhere_stands_once_however_often_it_is_told() {
+fn a_repeated_audit_entry_is_recorded_once() {
     let mut ledger = Ledger::new();
     let tell = |at, member| {
         Command::from(RecordAct {
@@ -153,7 +153,7 @@ fn an_act_that_was_done_elsewhere_stands_once_however_often_it_is_told() {
 }
 
 #[test]
-fn an_act_with_an_address_or_a_name_that_is_none_is_refused() {
+fn an_audit_entry_with_an_overlong_address_or_name_is_refused() {
     let mut ledger = Ledger::new();
     let long = "a".repeat(SUBJECT_BYTES_MAX + 1);
     let added = Act::MemberAdded {

@@ -84,7 +84,7 @@ fn other_failures_are_not_held_against_a_worker() {
 }
 
 #[test]
-fn of_too_many_liars_the_least_is_forgotten_first() {
+fn a_quarantined_worker_stays_when_trust_records_are_evicted() {
     let mut ledger = Ledger::with_proof();
     lie(&mut ledger, "worst", 3);
     for number in 0..DISTRUSTED_MAX {

@@ -75,7 +75,7 @@ fn a_rotation_keeps_the_keys_before_it() {
 }
 
 #[test]
-fn a_name_is_each_tenants_own_and_a_tenth_of_all_is_one_tenants() {
+fn key_names_and_their_quota_are_per_tenant() {
     let (mut ledger, first, second) = with_two();
     let _ = ledger.apply(&publish("votes", first, "a"));
     let _ = ledger.apply(&publish("votes", second, "a"));
@@ -98,7 +98,7 @@ fn a_name_is_each_tenants_own_and_a_tenth_of_all_is_one_tenants() {
 }
 
 #[test]
-fn only_what_has_a_key_is_published() {
+fn publishing_needs_a_valid_name_and_a_ready_circuit_with_an_unrevoked_key() {
     let (mut ledger, first, _) = with_two();
     for bad in ["", "Votes", "../x"] {
         let refusal = ledger.refusal(&publish(bad, first, "a"));
@@ -196,7 +196,7 @@ fn a_revocation_stays_as_it_was_made() {
 }
 
 #[test]
-fn a_circuit_that_turns_out_to_have_a_revoked_key_fails_who_waits_for_it() {
+fn a_circuit_prepared_with_a_revoked_key_fails_its_waiting_tasks() {
     let (mut ledger, ..) = with_two();
     let _ = ledger.apply(&revoke("a"));
     let command = ledger.circuit_command("component", "third", 203);

@@ -101,7 +101,7 @@ impl Ledger {
 const DELIVERED: Settlement = Settlement::Delivered { status: 200 };
 
 #[test]
-fn each_end_of_a_proof_is_told_to_those_of_its_tenant_who_want_to_hear_it() {
+fn a_finished_task_queues_events_for_its_tenants_matching_webhooks() {
     let (mut ledger, circuit) = Ledger::with_circuit();
     ledger.subscribe(1, "default", &EventKind::ALL);
     ledger.subscribe(2, "default", &[EventKind::Done]);
@@ -136,7 +136,7 @@ fn each_end_of_a_proof_is_told_to_those_of_its_tenant_who_want_to_hear_it() {
 }
 
 #[test]
-fn what_a_suspended_tenant_would_be_told_is_held_until_it_may_act_again() {
+fn events_are_held_while_their_tenant_is_suspended() {
     let (mut ledger, circuit) = Ledger::with_circuit();
     let put = |ledger: &mut Ledger, suspended| {
         let command = Command::from(PutTenant {
@@ -173,7 +173,7 @@ fn what_a_suspended_tenant_would_be_told_is_held_until_it_may_act_again() {
 }
 
 #[test]
-fn inspections_and_preparations_are_nobodys_business() {
+fn inspections_and_preparations_queue_no_events() {
     let mut ledger = Ledger::new();
     ledger.subscribe(1, "default", &EventKind::ALL);
     ledger.add_plugin("component", "plugin", "1.0.0", 200);
@@ -312,7 +312,7 @@ fn no_more_secrets_sign_at_a_time_than_a_header_has_room_for() {
 }
 
 #[test]
-fn what_was_changed_of_a_subscription_is_in_a_snapshot_and_ends_with_it() {
+fn a_webhooks_status_survives_a_snapshot_and_is_deleted_with_it() {
     let mut ledger = Ledger::new();
     let _ = ledger.apply(&RaiseLevel { level: LEVEL }.into());
     ledger.subscribe(1, "default", &EventKind::ALL);
@@ -330,7 +330,7 @@ fn what_was_changed_of_a_subscription_is_in_a_snapshot_and_ends_with_it() {
 }
 
 #[test]
-fn another_tenants_subscription_is_as_unknown_as_none() {
+fn another_tenants_webhook_is_reported_as_unknown() {
     let (mut ledger, circuit) = Ledger::with_circuit();
     ledger.subscribe(1, "default", &EventKind::ALL);
     ledger.cancelled("other", circuit, task_id(1));
@@ -424,7 +424,7 @@ fn subscriptions_and_urls_have_limits() {
 }
 
 #[test]
-fn what_a_full_subscription_misses_is_counted() {
+fn events_dropped_by_a_full_webhook_queue_are_counted() {
     let (mut ledger, circuit) = Ledger::with_circuit();
     ledger.subscribe(1, "default", &EventKind::ALL);
     let count = u16::try_from(PENDING_EVENTS_OF_WEBHOOK_MAX).unwrap();
@@ -517,7 +517,7 @@ proptest! {
     /// The event of a task that ended while a subscription wanted it stays pending until it is
     /// settled. No subscription ever holds another tenant's task. A snapshot has the same orders.
     #[test]
-    fn events_are_neither_lost_nor_told_to_strangers(steps in steps()) {
+    fn events_are_neither_lost_nor_sent_to_other_tenants(steps in steps()) {
         let (mut ledger, circuit) = Ledger::with_circuit();
         for step in &steps {
             let before = ledger.state.clone();

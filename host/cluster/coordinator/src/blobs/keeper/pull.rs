@@ -308,7 +308,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_was_removed_while_the_disk_was_looked_at_is_not_missing() {
+    async fn a_blob_released_during_the_disk_scan_is_not_reported_missing() {
         let folder = tempfile::tempdir().unwrap();
         let disk = Depot::open(folder.path()).unwrap();
         let [here, lost, ended] = [b"here", b"lost", b"over"].map(|bytes| Digest::of(bytes));

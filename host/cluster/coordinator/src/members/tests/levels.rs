@@ -124,7 +124,7 @@ async fn propose(members: [&Started; 2], command: &Command) -> Result<Outcome, P
 }
 
 #[tokio::test]
-async fn what_only_the_newer_build_knows_waits_until_every_member_has_it() {
+async fn a_newer_command_is_refused_until_every_member_is_upgraded() {
     let level = Arc::new(AtomicU32::new(0));
     let (first, second, _dir) = pair(&level).await;
     let members = [&first, &second];
@@ -169,7 +169,7 @@ async fn what_only_the_newer_build_knows_waits_until_every_member_has_it() {
 }
 
 #[tokio::test]
-async fn whoever_does_not_lead_says_so_and_does_not_judge_by_the_level_it_has_heard_of() {
+async fn a_non_leader_returns_not_leader_before_it_checks_the_level() {
     let (joining, _address, _dir) = super::second().await;
     assert_eq!(joining.group.facts.read(State::level), 0);
     let raise = Command::from(RaiseLevel { level: LEVEL });
