@@ -169,7 +169,7 @@ mod tests {
     const CIRCUIT: CircuitId = CircuitId::from_bytes([1; 16]);
 
     #[test]
-    fn whoever_has_secret_and_ledger_but_not_the_key_can_try_no_guess_of_an_input() {
+    fn an_input_cannot_be_guessed_from_its_digest_without_the_idempotency_key() {
         let folder = tempfile::tempdir().unwrap();
         let secret = Secret::open(&folder.path().join("secret")).unwrap();
         let of = |key: &str, vote: u32| {

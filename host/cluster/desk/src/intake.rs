@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn each_kind_of_bytes_counts_as_what_it_will_be() {
+    fn pending_uploads_are_summed_by_their_kind() {
         let circuit = CircuitId::from_bytes([1; 16]);
         let input = |number| Incoming::Input {
             submission: SubmissionId::Task(TaskId::from_bytes([number; 16])),
@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_ledger_counts_is_not_counted_again() {
+    fn an_upload_already_in_the_ledger_counts_once_against_the_quota() {
         let intake = Arc::new(Intake::default());
         let mut state = state(Quotas {
             live_tasks: Some(2),

@@ -390,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn what_waits_for_an_upgrade_is_told_apart_from_a_cluster_without_a_leader() {
+    fn a_pending_upgrade_and_a_missing_leader_have_different_error_codes() {
         let problem = not_committed(&ProposeError::Level {
             needed: 2,
             level: 1,

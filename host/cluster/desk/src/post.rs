@@ -250,7 +250,7 @@ mod tests {
     use tokio::sync::{broadcast, mpsc};
 
     #[tokio::test]
-    async fn a_leader_delivers_only_while_its_facts_are_those_of_its_reign() {
+    async fn a_leader_stops_delivering_as_soon_as_its_shutdown_begins() {
         let alone = SingleCoordinator::new().await;
         let coordinator = &alone.coordinator;
         let outbox = LedgerOutbox {
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_courier_is_woken_for_what_is_queued_and_not_for_what_waits() {
+    async fn only_a_newly_queued_event_wakes_the_dispatcher() {
         let (changes, events) = broadcast::channel(16);
         let (wakes, mut woken) = mpsc::unbounded_channel();
         let queued = Arc::new(AtomicU64::new(5));
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_names_what_became_of_a_task_and_nothing_of_what_went_in() {
+    fn an_event_has_the_tasks_result_and_none_of_its_inputs() {
         let event = event_of(&task("failed"), false).unwrap();
         let text = serde_json::to_string(&event).unwrap();
         assert!(

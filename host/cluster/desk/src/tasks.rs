@@ -572,7 +572,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cursor_reads_back_and_one_beyond_all_times_is_refused_as_none() {
+    fn a_cursor_round_trips_and_one_with_a_time_out_of_range_is_refused() {
         let of = |at_ms| {
             let id = TaskId::from_bytes([7; 16]);
             cursor(&Cursor { at_ms, id }.to_string())

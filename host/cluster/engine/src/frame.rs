@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn both_sides_speak_the_same_form() {
+    async fn the_async_functions_use_the_same_frame_format() {
         let mut bytes = Vec::new();
         send(&mut bytes, &"header", &[b"one"]).await.unwrap();
         assert_eq!(bytes, message(&[b"one"]));

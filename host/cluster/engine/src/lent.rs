@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn what_one_writes_another_reads_in_the_same_pieces() {
+    fn shared_memory_returns_the_slices_that_were_written() {
         let memory = SharedMemory::new().unwrap();
         let loan = lent(&memory, &[b"values", b"", b"rest"]);
         // Read twice: a witness that fails its check is read again for the diagnosis.
@@ -380,7 +380,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_writes_what_was_read() {
+    fn reading_shared_memory_seals_it_against_writes() {
         let memory = SharedMemory::new().unwrap();
         let early = memory.place().open(File::options().write(true)).unwrap();
         let loan = lent(&memory, &[b"honest"]);
@@ -391,7 +391,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_sealed_is_copied() {
+    fn memory_that_cannot_be_sealed_is_copied() {
         let memory = SharedMemory::new().unwrap();
         let file = memory.place().open(File::options().write(true)).unwrap();
         fcntl_add_seals(&file, SealFlags::SEAL).unwrap();
@@ -402,7 +402,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_never_written_is_copied_as_zeros() {
+    fn unwritten_pages_are_copied_as_zeros() {
         let memory = SharedMemory::new().unwrap();
         // Skip a huge page: some systems allocate that much when one byte is written.
         memory.place().write(2 << 20, &[b"behind"]).unwrap();
@@ -413,7 +413,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_can_write_more_than_was_lent() {
+    fn shared_memory_cannot_be_resized() {
         let memory = SharedMemory::new().unwrap();
         let file = memory.place().open(File::options().write(true)).unwrap();
         assert!(file.write_at(b"more", MESSAGE_BYTES_MAX).is_err());
@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn cleared_memory_holds_nothing_any_more_and_is_opened_by_nobody() {
+    fn cleared_memory_is_zeroed_and_cannot_be_opened() {
         let memory = SharedMemory::new().unwrap();
         let kept = memory.place().open(File::options().read(true)).unwrap();
         let loan = lent(&memory, &[b"secret"]);
@@ -432,7 +432,7 @@ mod tests {
     }
 
     #[test]
-    fn who_reads_goes_on_when_the_memory_is_cleared() {
+    fn a_reader_keeps_its_values_when_the_memory_is_cleared() {
         let memory = SharedMemory::new().unwrap();
         let (values, _) = lent(&memory, &[b"values"]).read().unwrap();
         memory.clear();
@@ -469,7 +469,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_late_does_not_write_into_what_took_the_place() {
+    fn a_stale_handle_cannot_write_to_a_reused_descriptor() {
         let (memory, other) = (SharedMemory::new().unwrap(), SharedMemory::new().unwrap());
         let place = SharedFile {
             path: other.place().path,

@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tenant_takes_half_and_what_it_gives_back_is_there_again() {
+    fn a_tenant_may_reserve_half_of_the_free_budget_and_release_it() {
         let budget = Budget::new(1000);
         let (greedy, other) = ("greedy".parse().unwrap(), "other".parse().unwrap());
         let [first, second] = [(); 2].map(|()| budget.open(Some(&greedy)));

@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_trusted_proxies_say_who_calls_and_only_as_far_as_they_wrote_it() {
+    fn x_forwarded_for_counts_only_as_far_as_trusted_proxies_wrote_it() {
         let trusted: [IpNet; 2] = ["10.0.0.0/8".parse().unwrap(), "fd00::/8".parse().unwrap()];
         for (peer, header, wanted) in [
             ("203.0.113.9", None, "203.0.113.9"),

@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_has_all_it_may_leaves_others_theirs_and_gives_back() {
+    fn a_tenant_at_its_limit_does_not_block_other_tenants() {
         let shares = Shares::<TenantId>::default();
         let (greedy, other) = ("greedy".parse().unwrap(), "other".parse().unwrap());
         let first = shares.take(&greedy, 2).unwrap();
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_share_grows_to_what_all_of_somebodys_may_be_together() {
+    fn all_shares_of_a_tenant_count_against_one_limit() {
         let shares = Shares::<TenantId>::default();
         let (greedy, other) = ("greedy".parse().unwrap(), "other".parse().unwrap());
         let (mut first, mut second) = (shares.open(&greedy), shares.open(&greedy));

@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_database_is_every_members() {
+    async fn a_postgres_archive_serves_a_cluster_of_several_members() {
         let away = "[archive]\nurl = \"postgres://u@127.0.0.1:1/d\"\n";
         let history = history(away).await;
         assert!(history.archive_of(3).is_some());

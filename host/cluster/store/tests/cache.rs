@@ -290,7 +290,7 @@ async fn a_value_of_another_kind_is_an_error_and_no_answer() {
 }
 
 #[test]
-fn an_address_that_is_none_is_refused_without_being_shown() {
+fn an_invalid_url_is_refused_without_showing_its_password() {
     for url in ["", "http://u:hunter2@h", "redis://h:port-hunter2"] {
         let error = Cache::new(&config(url)).unwrap_err();
         assert!(matches!(error, CacheError::Address), "{error}");

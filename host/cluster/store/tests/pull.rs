@@ -95,7 +95,7 @@ fn holders(bytes: &Bytes, manners: &[HolderBehaviour]) -> (Vec<Arc<Script>>, Vec
 }
 
 #[tokio::test]
-async fn the_parts_come_from_all_who_have_them() {
+async fn a_download_is_spread_over_all_holders() {
     let blob = blob();
     let (scripts, shared) = holders(&blob, &[HolderBehaviour::Honest, HolderBehaviour::Honest]);
     assert_eq!(
@@ -136,7 +136,7 @@ async fn wrong_bytes_are_never_given() {
 }
 
 #[tokio::test]
-async fn not_found_is_said_only_when_everybody_says_so() {
+async fn a_blob_is_not_found_only_if_every_holder_says_so() {
     let digest = Digest::of(b"x");
     let (_, lacking) = holders(
         &Bytes::new(),

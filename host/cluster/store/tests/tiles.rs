@@ -248,7 +248,7 @@ fn tiles_that_the_disk_does_not_give_are_no_reason_to_start_from_nothing() {
 }
 
 #[test]
-fn what_a_member_sends_counts_only_under_the_facts_root() {
+fn backfilled_leaves_must_match_the_ledgers_root() {
     let (mine, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let log = grown(mine.path(), 5);
     let other = grown(theirs.path(), 300);
@@ -305,7 +305,7 @@ fn a_log_of_other_leaves_is_forgotten_and_filled() {
 }
 
 #[test]
-fn what_continues_a_log_that_was_forgotten_meanwhile_does_not_count() {
+fn a_backfill_fails_if_the_log_was_reset_meanwhile() {
     let (mine, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (log, other) = (grown(mine.path(), 300), grown(theirs.path(), 310));
     let mut backfill = log.backfill();
@@ -360,7 +360,7 @@ fn of_checkpoints_only_the_newest_thousand_are_kept() {
 }
 
 #[test]
-fn a_history_rewritten_on_disk_is_found_by_whoever_kept_a_checkpoint() {
+fn an_earlier_checkpoint_exposes_a_rewritten_history() {
     let dir = tempfile::tempdir().unwrap();
     let log = grown(dir.path(), 300);
     let key = SignerKey::from_seed("log.example", &[3; 32]).unwrap();
@@ -451,7 +451,7 @@ fn hashes_and_the_frontier_are_made_anew_from_the_leaves() {
 }
 
 #[test]
-fn rot_in_a_log_that_is_open_is_made_good_from_its_leaves() {
+fn corrupt_tiles_of_an_open_log_are_rebuilt_from_its_leaves() {
     let dir = tempfile::tempdir().unwrap();
     let log = grown(dir.path(), 300);
     for name in ["tile/0/000", "tile/0/001.p/44"] {
@@ -509,7 +509,7 @@ fn leaves_that_are_lost_or_rotten_are_named_and_nothing_is_written() {
 }
 
 #[test]
-fn what_is_wrong_is_told_until_it_is_right() {
+fn a_problem_is_reported_until_it_is_cleared() {
     let dir = tempfile::tempdir().unwrap();
     let log = grown(dir.path(), 1);
     assert_eq!(log.trouble(), None);

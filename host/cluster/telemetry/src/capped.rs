@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_code_is_not_repeated() {
+    fn a_malformed_label_value_becomes_other() {
         let capped = CappedLabel::new(8);
         for value in ["", "0xSECRET", "a b", "é", &"a".repeat(65)] {
             assert_eq!(capped.name(value), "other", "{value}");

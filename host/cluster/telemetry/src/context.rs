@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_traceparent_is_refused() {
+    fn a_malformed_traceparent_is_refused() {
         for text in [
             "",
             "00",
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn where_nobody_listens_there_is_nothing_to_pass_on() {
+    fn a_span_has_no_traceparent_without_a_subscriber() {
         let span = tracing::info_span!("quiet", trace_id = tracing::field::Empty);
         adopt(&span, Some(GOOD));
         assert_eq!(traceparent(&span), None);

@@ -77,7 +77,7 @@ fn promtool_finds_nothing_to_complain_of() {
 }
 
 #[test]
-fn a_workers_words_make_no_more_series_than_the_bound() {
+fn label_values_from_outside_have_bounded_cardinality() {
     let meters = Meters::new().unwrap();
     for number in 0..CODES_MAX * 2 {
         meters.leader().lost(&format!("code.{number}"), false);
@@ -93,7 +93,7 @@ fn a_workers_words_make_no_more_series_than_the_bound() {
 }
 
 #[test]
-fn meters_of_nobody_count_nothing() {
+fn unregistered_meters_record_nothing() {
     HttpMeters::default().answered("/", "GET", "200", SECOND);
     let page = Meters::new().unwrap().page(Sheet::default()).unwrap();
     assert!(!page.contains("route="), "{page}");

@@ -201,7 +201,7 @@ fn keys_choose_panes_scroll_them_and_stop_time() {
 }
 
 #[test]
-fn what_is_wrong_is_said_and_the_last_frame_stays() {
+fn an_error_is_shown_and_the_last_frame_stays() {
     let mut app = App::new(false);
     assert!(drawn(&app, 80, 24).0[1].contains("loading"));
     app.take(Err("no answer from http://127.0.0.1:8080/".to_owned()));
@@ -263,7 +263,7 @@ fn ends_are_counted_by_minute_stage_and_code() {
 }
 
 #[test]
-fn what_is_old_is_forgotten_and_what_was_missed_is_said() {
+fn old_tasks_are_dropped_and_gaps_are_reported() {
     let mut recent = recent();
     assert!(recent.take(vec![task(0, "done", 0, 1.0)]), "it is known");
     assert!(!recent.take(vec![task(500, "done", 0, 1.0)]), "it is new");

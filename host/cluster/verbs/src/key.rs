@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_key_does_not_read() {
+    fn malformed_api_keys_and_hashes_do_not_parse() {
         let text = ApiKey::fresh().unwrap().text();
         let upper = text.to_uppercase();
         let secret_up = format!("{}{}", &text[..21], text[21..].to_uppercase());

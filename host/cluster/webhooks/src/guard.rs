@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_url_says_is_refused_by_name() {
+    fn a_forbidden_url_is_refused_with_its_reason() {
         let rules = Rules::default();
         let judge = |url: &str| judge(&rules, url, "1.1.1.1").unwrap_err();
         for url in ["http://a.example/", "file:///etc/passwd", "gopher://a/"] {
@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_is_refused_for_where_it_leads() {
+    fn a_host_that_resolves_to_an_internal_address_is_refused() {
         let rules = Rules::default();
         for (name, address) in [
             ("localhost", "127.0.0.1"),

@@ -85,7 +85,7 @@ mod tests {
     use super::not_public;
 
     #[test]
-    fn no_address_that_is_not_public_is_taken_for_one() {
+    fn private_and_reserved_addresses_are_recognised() {
         for address in [
             "0.0.0.0",
             "0.255.255.255",
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn public_addresses_are() {
+    fn public_addresses_are_allowed() {
         for address in [
             "1.1.1.1",
             "9.255.255.255",

@@ -340,7 +340,7 @@ async fn a_put_survives_a_coordinator_that_restarts() {
 }
 
 #[tokio::test]
-async fn whoever_is_preferred_is_asked_first_and_another_when_its_disk_is_full() {
+async fn a_put_goes_to_the_preferred_coordinator_unless_its_disk_is_full() {
     let dir = tempfile::tempdir().unwrap();
     let (a, b) = (
         Running::start(dir.path(), "a").await,
@@ -385,7 +385,7 @@ async fn a_coordinator_that_keeps_failing_is_left_alone_for_a_while() {
 }
 
 #[tokio::test]
-async fn nobody_to_ask_is_an_error_and_nobody_who_has_it_another() {
+async fn a_missing_blob_and_unreachable_coordinators_are_different_errors() {
     let dir = tempfile::tempdir().unwrap();
     let office = Running::start(dir.path(), "a").await;
     let blobs = remote(&dir, 1 << 20, &[&office]).await;

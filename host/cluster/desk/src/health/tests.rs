@@ -175,7 +175,7 @@ fn a_member_has_all_blobs_only_when_it_has_looked_and_lacks_none() {
 }
 
 #[test]
-fn the_reserve_is_not_room() {
+fn the_disk_check_fails_when_only_the_reserve_is_free() {
     let space = |free: u64| Space {
         total: 100 << 20,
         free: free << 20,

@@ -232,7 +232,7 @@ mod tests {
     use crate::single::SingleCoordinator;
 
     #[tokio::test]
-    async fn what_is_collected_is_told_by_the_archive_that_the_ledger_knows_and_by_no_other() {
+    async fn garbage_collection_takes_roots_only_from_the_archive_that_the_ledger_records() {
         let (alone, folder) = (SingleCoordinator::new().await, tempfile::tempdir().unwrap());
         let coordinator = &alone.coordinator;
         let place = |name: &str| ArchivePlace::File(folder.path().join(name));

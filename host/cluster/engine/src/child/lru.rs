@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_used_for_longest_makes_room_for_bytes() {
+    fn the_least_recently_used_value_is_evicted_at_the_byte_limit() {
         let mut cache = LruCache::new(8, 100);
         for number in 1..=3 {
             cache.put(key(number), number, 30);
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_larger_than_all_room_is_kept_alone() {
+    fn a_value_above_the_byte_limit_evicts_all_others_and_stays() {
         let mut cache = LruCache::new(8, 100);
         cache.put(key(1), 1, 1);
         cache.put(key(2), 2, u64::MAX);
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn there_are_no_more_than_so_many_however_small() {
+    fn the_number_of_entries_is_limited() {
         let mut cache = LruCache::new(2, 100);
         for number in 1..=3 {
             cache.put(key(number), number, 0);

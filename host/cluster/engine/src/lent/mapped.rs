@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_somebody_can_still_write_is_copied() {
+    fn memory_with_a_writable_mapping_is_copied() {
         let memory = SharedMemory::new().unwrap();
         memory.place().write(0, &[b"honest"]).unwrap();
         let file = memory

@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_only_sandbox_is_everybodys() {
+    async fn with_one_sandbox_each_component_still_gets_a_permit() {
         let shares = Shares::new(1);
         let _place = shares.take(ONE).await.unwrap();
         assert!(at_once(&shares, ONE).await.is_none());

@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_has_so_many_fields_and_so_many_with_those_inside() {
+    fn top_level_fields_and_nested_fields_are_both_limited() {
         let most = MESSAGE_FIELDS_MAX as usize;
         check_batch(most, 1).unwrap();
         assert!(check_batch(most + 1, 1).unwrap_err().is(request::BATCH));

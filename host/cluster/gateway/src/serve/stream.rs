@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_body_that_is_not_asked_for_more_holds_nothing_for_long() {
+    async fn a_stalled_response_body_releases_its_guard() {
         let (what, gone) = held();
         let endless = stream::pending::<Result<Bytes, std::io::Error>>();
         let start = Instant::now();
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_body_that_is_read_holds_to_its_end() {
+    async fn a_response_body_keeps_its_guard_while_it_is_read() {
         let (what, gone) = held();
         let ticks = interval(STALL / 10);
         let parts = stream::unfold(ticks, |mut ticks| async move {

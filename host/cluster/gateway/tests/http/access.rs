@@ -188,7 +188,7 @@ async fn whatever_is_wrong_with_a_key_the_answer_is_the_same() {
 }
 
 #[tokio::test]
-async fn a_key_comes_from_whom_a_trusted_proxy_names_and_else_from_the_peer() {
+async fn authentication_uses_the_forwarded_address_only_behind_a_trusted_proxy() {
     let behind = Config {
         trusted_proxies: vec!["127.0.0.0/8".parse().unwrap()],
         ..Config::default()
@@ -230,7 +230,7 @@ async fn a_request_without_a_key_is_answered_before_its_body_comes() {
 }
 
 #[tokio::test]
-async fn an_unknown_path_or_method_tells_nobody_more_than_the_table_does() {
+async fn unknown_paths_get_404_and_unknown_methods_405_without_a_key() {
     let server = server().await;
     for path in [
         "/metrics",
@@ -285,7 +285,7 @@ async fn a_tenant_that_asks_too_often_waits_and_the_others_do_not() {
 }
 
 #[tokio::test]
-async fn a_tenant_with_all_the_requests_in_work_it_may_have_leaves_others_theirs() {
+async fn a_tenant_at_its_concurrency_limit_does_not_block_other_tenants() {
     let server = server_with(Config {
         tenant_requests_max: 1,
         ..Config::default()
@@ -364,7 +364,7 @@ async fn a_new_key_is_shown_once_and_goes_to_the_platform_as_a_hash() {
 }
 
 #[tokio::test]
-async fn a_key_that_an_idempotency_key_names_is_the_platforms() {
+async fn with_an_idempotency_key_the_platform_chooses_the_new_api_key() {
     let server = server().await;
     let body = r#"{"tenant":"default","role":"submitter"}"#;
     let path = "/api/v1/admin/keys";
@@ -379,7 +379,7 @@ async fn a_key_that_an_idempotency_key_names_is_the_platforms() {
 }
 
 #[tokio::test]
-async fn what_an_administrator_asks_wrongly_is_refused_by_its_place() {
+async fn malformed_admin_requests_get_their_error_codes() {
     let server = server().await;
     for (body, code) in [
         (&br#"{"tenant":"default","role":"owner"}"#[..], "json.type"),

@@ -146,7 +146,7 @@ async fn each_proof_of_a_batch_has_its_verdict() {
 }
 
 #[tokio::test]
-async fn what_is_malformed_in_a_batch_of_proofs_is_named_by_its_place() {
+async fn a_malformed_proof_in_a_batch_is_reported_with_its_path() {
     let server = server().await;
     let mut batch = of_proofs(&[PROOF, PROOF]);
     batch["proofs"][1]["proof"] = "not base64".into();
@@ -161,7 +161,7 @@ async fn what_is_malformed_in_a_batch_of_proofs_is_named_by_its_place() {
 }
 
 #[tokio::test]
-async fn a_key_of_what_is_named_by_its_content_is_only_looked_at_for_its_form() {
+async fn content_addressed_routes_only_validate_the_idempotency_key() {
     let server = server().await;
     let circuit = r#"{"plugin":"merkle","params":{}}"#;
     for (path, kind, body) in [

@@ -337,7 +337,7 @@ async fn a_tenant_with_its_half_of_the_budget_leaves_others_theirs() {
 }
 
 #[tokio::test]
-async fn who_waits_for_a_task_keeps_no_body_out() {
+async fn a_waiting_request_releases_its_body_budget() {
     let server = server_with(Config {
         json_in_flight_max: 400 * 1024,
         ..Config::default()

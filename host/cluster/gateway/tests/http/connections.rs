@@ -98,7 +98,7 @@ async fn a_silent_http2_connection_is_closed() {
 }
 
 #[tokio::test]
-async fn http2_without_tls_is_spoken_to_who_knows_it() {
+async fn cleartext_http2_works_with_prior_knowledge() {
     let server = server().await;
     // hyper's client half, straight on the socket.
     let stream = server.connect().await;

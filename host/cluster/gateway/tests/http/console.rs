@@ -102,7 +102,7 @@ async fn a_file_that_the_browser_has_is_not_sent_again() {
 }
 
 #[tokio::test]
-async fn the_nodes_name_alone_leads_to_the_console_and_what_is_no_file_nowhere() {
+async fn the_root_redirects_to_the_console_and_unknown_files_get_404() {
     let server = server().await;
     let root = open(&server, Method::GET, "/", "").await;
     assert_eq!(root.status, 307);

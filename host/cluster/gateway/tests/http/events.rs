@@ -155,7 +155,7 @@ async fn every_stage_is_told_with_what_remains_until_the_task_has_ended() {
 }
 
 #[tokio::test]
-async fn a_task_that_has_ended_is_told_once_and_a_reader_who_knows_is_sent_home() {
+async fn a_finished_task_sends_one_event_and_a_reconnect_gets_204() {
     let server = server().await;
     let text = Watcher::new(&server, DONE, "").await.rest().await;
     assert_eq!(told(&text).len(), 1);
@@ -176,7 +176,7 @@ async fn a_task_that_has_ended_is_told_once_and_a_reader_who_knows_is_sent_home(
 }
 
 #[tokio::test]
-async fn a_reader_who_comes_back_is_not_told_again_what_it_has() {
+async fn a_resumed_stream_does_not_repeat_events() {
     let server = with_a_task(Config::default()).await;
     run(&server, Stage::Prove);
     let mut first = Watcher::new(&server, FIRST, "").await;
@@ -238,7 +238,7 @@ async fn a_task_that_fails_says_why_and_one_that_is_unknown_is_no_stream() {
 }
 
 #[tokio::test]
-async fn a_gateway_that_stops_says_so_to_who_watches() {
+async fn a_stopping_gateway_notifies_its_watchers() {
     let server = with_a_task(Config::default()).await;
     let mut watcher = Watcher::new(&server, FIRST, "").await;
     watcher.until("event: task", 1).await;
@@ -248,7 +248,7 @@ async fn a_gateway_that_stops_says_so_to_who_watches() {
 }
 
 #[tokio::test]
-async fn a_thousand_watch_one_task_by_one_question_and_one_more_place_is_refused() {
+async fn a_thousand_watchers_share_one_poller_and_the_next_is_refused() {
     let config = Config {
         connections_max: 2048,
         connections_of_address_max: 2048,
@@ -277,7 +277,7 @@ async fn a_thousand_watch_one_task_by_one_question_and_one_more_place_is_refused
 }
 
 #[tokio::test]
-async fn who_watches_with_a_token_has_to_come_again_with_a_fresh_one() {
+async fn a_watch_with_a_token_has_a_time_limit() {
     let server = with_a_task(Config {
         token_watch_max: Duration::from_millis(500),
         ..Config::default()

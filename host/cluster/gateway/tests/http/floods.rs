@@ -166,7 +166,7 @@ impl ReceivedFrames {
 }
 
 #[tokio::test]
-async fn a_flood_over_a_limit_is_told_to_calm_down_and_the_others_are_served() {
+async fn an_http2_flood_gets_enhance_your_calm_while_other_clients_are_served() {
     let server = server().await;
     let cancel = CANCEL.to_be_bytes();
     let resets = streams().take(100_000).flat_map(|stream| {
@@ -218,7 +218,7 @@ async fn frames_that_are_no_request_keep_no_connection_open() {
 }
 
 #[tokio::test]
-async fn who_asks_beside_endless_floods_is_answered() {
+async fn requests_are_served_during_ping_and_settings_floods() {
     let server = server().await;
     let pings = frame(PING, 0, 0, &[0; 8]).repeat(1 << 16);
     let settings = frame(SETTINGS, 0, 0, &[]).repeat(1 << 16);
@@ -243,7 +243,7 @@ async fn who_asks_beside_endless_floods_is_answered() {
 }
 
 #[tokio::test]
-async fn answers_that_may_not_be_sent_are_few_and_end_with_their_connection() {
+async fn streams_blocked_by_a_zero_window_are_limited_and_end_with_their_connection() {
     let server = server_with(hasty()).await;
     // An initial window of nothing.
     let mut asked = frame(SETTINGS, 0, 0, &[0, 4, 0, 0, 0, 0]);

@@ -91,7 +91,7 @@ pub(crate) async fn status(response: Response<Incoming>) -> (u32, String) {
 const HEAD: [(&str, &str); 2] = [("content-type", "application/grpc"), ("te", "trailers")];
 
 #[tokio::test]
-async fn a_message_that_is_none_is_refused_by_its_code_and_the_gateway_goes_on() {
+async fn invalid_grpc_messages_are_rejected_and_the_gateway_keeps_serving() {
     let server = server().await;
     let good = framed(&field(1, DONE.as_bytes()));
     assert_eq!(
@@ -176,7 +176,7 @@ async fn a_message_that_is_none_is_refused_by_its_code_and_the_gateway_goes_on()
 }
 
 #[tokio::test]
-async fn a_head_that_is_none_is_refused_by_its_code() {
+async fn invalid_grpc_headers_are_rejected() {
     let server = server().await;
     let body = || framed(&field(1, DONE.as_bytes()));
     let kind = ("content-type", "application/grpc");

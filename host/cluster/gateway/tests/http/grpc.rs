@@ -601,7 +601,7 @@ async fn a_key_opens_the_methods_of_its_role_and_no_other_and_without_one_none_i
 }
 
 #[tokio::test]
-async fn both_wires_take_from_one_bucket() {
+async fn rest_and_grpc_share_one_rate_limit() {
     let server = server_at(Rates {
         tenant: NonZeroU32::new(5),
         key: None,
@@ -708,7 +708,7 @@ async fn verifying_keys_are_listed_published_and_revoked() {
 }
 
 #[tokio::test]
-async fn who_watches_health_without_a_key_takes_nobodys_place() {
+async fn anonymous_health_watchers_take_no_slot_from_task_watchers() {
     let server = server_with(Config {
         watchers_max: 1,
         ..Config::default()

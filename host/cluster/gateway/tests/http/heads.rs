@@ -157,7 +157,7 @@ async fn a_malformed_id_is_refused_with_its_form() {
 }
 
 #[tokio::test]
-async fn a_well_formed_id_of_nothing_is_unknown() {
+async fn a_well_formed_unknown_id_gets_404() {
     let server = server().await;
     let nobody = "0".repeat(32);
     for (path, code) in [

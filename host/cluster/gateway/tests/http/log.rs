@@ -64,7 +64,7 @@ async fn proofs_about_the_log_are_asked_for_by_number() {
 }
 
 #[tokio::test]
-async fn a_receipt_is_kept_by_nobody_on_the_way() {
+async fn a_receipt_is_served_with_no_store() {
     let server = server().await;
     let receipt = server
         .ask("GET", &format!("/api/v1/tasks/{DONE}/receipt"))

@@ -93,7 +93,7 @@ async fn every_method_is_closed_to_no_key_a_wrong_key_and_every_other_role() {
 }
 
 #[tokio::test]
-async fn every_method_refuses_what_is_no_call_by_its_code() {
+async fn every_grpc_method_rejects_malformed_calls_with_their_codes() {
     let server = server().await;
     let junk = framed(&[0x0f]);
     let heads = [

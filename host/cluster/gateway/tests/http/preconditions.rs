@@ -21,7 +21,7 @@ async fn put(server: &Server, path: &str, condition: &str, body: &str) -> Reply 
 }
 
 #[tokio::test]
-async fn a_key_that_is_to_be_new_rotates_none() {
+async fn if_none_match_prevents_rotating_an_existing_key() {
     let server = server().await;
     let circuit = format!(r#"{{"circuit":"{CIRCUIT}"}}"#);
     let refused = put(&server, KEY, "if-none-match: *", &circuit).await;
@@ -36,7 +36,7 @@ async fn a_key_that_is_to_be_new_rotates_none() {
 }
 
 #[tokio::test]
-async fn a_change_of_what_was_seen_is_made_while_it_is_so() {
+async fn a_conditional_put_needs_the_current_etag() {
     let server = server().await;
     let circuit = format!(r#"{{"circuit":"{CIRCUIT}"}}"#);
     for (path, body) in [(KEY, circuit.as_str()), (TENANT, r#"{"weight":7}"#)] {
@@ -54,7 +54,7 @@ async fn a_change_of_what_was_seen_is_made_while_it_is_so() {
 }
 
 #[tokio::test]
-async fn a_plugin_is_shared_as_it_was_seen() {
+async fn sharing_a_plugin_with_a_stale_etag_is_refused() {
     let server = server().await;
     let component = "content-type: application/wasm\r\n";
     let uploaded = server.post_as("/api/v1/plugins", component, "a").await;

@@ -303,7 +303,7 @@ async fn a_list_is_narrowed_by_circuit_and_time_and_sorted_either_way() {
 }
 
 #[tokio::test]
-async fn an_answer_is_known_again_by_its_tag() {
+async fn a_matching_etag_gets_304() {
     let server = server().await;
     let uploaded = server
         .post_as(
@@ -339,7 +339,7 @@ async fn an_answer_is_known_again_by_its_tag() {
 }
 
 #[tokio::test]
-async fn what_is_done_to_another_state_than_was_seen_is_refused() {
+async fn a_delete_with_a_stale_etag_gets_412() {
     let server = server().await;
     server.client.submit(&asked()).await.unwrap();
     let path = format!("/api/v1/tasks/{FIRST}");

@@ -197,7 +197,7 @@ fn forbidden() -> (String, Code) {
 }
 
 #[tokio::test]
-async fn a_webhook_is_made_shown_tried_replayed_and_ended_by_who_may() {
+async fn webhooks_are_managed_over_grpc_by_the_permitted_roles() {
     let server = staffed().await;
     let mut hooks = WebhooksClient::new(with(&server, SUBMITTER).await);
     let mut others = WebhooksClient::new(with(&server, AUDITOR).await);

@@ -46,7 +46,7 @@ async fn a_webhook_is_made_shown_tried_replayed_and_ended() {
 }
 
 #[tokio::test]
-async fn every_event_is_meant_unless_some_are_named_and_none_is_refused() {
+async fn events_default_to_all_and_an_empty_list_is_refused() {
     let server = server().await;
     server.client.create_webhook(&request(None)).await.unwrap();
     let error = server
@@ -93,7 +93,7 @@ async fn the_answers_of_webhooks_have_their_status_and_place() {
 }
 
 #[tokio::test]
-async fn what_is_no_webhook_is_refused_by_name() {
+async fn malformed_webhook_ids_and_requests_are_refused() {
     let server = server().await;
     for path in ["whk_0", "tsk_0000000000000000000000000000000d"] {
         let refused = server.ask("GET", &format!("/api/v1/webhooks/{path}")).await;

@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bearer_of_a_token_is_known_for_a_moment_after_a_leader_let_it_in() {
+    fn a_token_accepted_by_the_leader_is_cached_briefly() {
         let (auth_cache, now) = (AuthCache::default(), Instant::now());
         let bearer = |tenant| caller(tenant, Credential::Token("ada".to_owned()));
         assert!(
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn who_shows_a_key_was_let_in_by_it() {
+    fn a_caller_with_an_api_key_counts_as_accepted() {
         let (auth_cache, now) = (AuthCache::default(), Instant::now());
         let key = Credential::Key(KeyId::from_bytes([1; 8]));
         assert!(auth_cache.was_accepted(&caller("acme", key), now));

@@ -243,7 +243,7 @@ async fn ask(relay: &Relay) -> (Problem, Duration) {
 }
 
 #[tokio::test]
-async fn who_asks_is_answered_in_time_when_no_frame_of_the_leader_arrives() {
+async fn a_request_fails_in_time_when_the_link_to_the_leader_is_cut() {
     let (_, address) = Leader::start(Duration::ZERO).await;
     let link = Link::to(address).await;
     let relay = relay(&[link.address]);
@@ -281,7 +281,7 @@ async fn a_leader_that_takes_its_time_is_asked_once() {
 }
 
 #[tokio::test]
-async fn a_leader_that_takes_too_long_drops_what_nobody_waits_for() {
+async fn a_timed_out_request_is_cancelled_at_the_leader() {
     let (leader, address) = Leader::start(Duration::from_secs(3_600)).await;
     let (problem, took) = ask(&relay(&[address])).await;
     assert!(problem.is(codes::node::NO_LEADER), "{problem}");
@@ -331,7 +331,7 @@ async fn unknown_keys_of_one_address_stop_reaching_the_leader_and_good_ones_go_o
 }
 
 #[tokio::test]
-async fn a_bad_key_without_end_leaves_good_ones_of_its_address_their_questions() {
+async fn a_repeated_bad_key_does_not_block_good_keys_from_the_same_address() {
     let (leader, address) = Leader::start(Duration::ZERO).await;
     let relay = relay(&[address]);
     let client = IpAddr::from([203, 0, 113, 9]);
@@ -502,7 +502,7 @@ async fn a_cancel_is_answered_as_before_when_only_history_has_the_task() {
 }
 
 #[tokio::test]
-async fn of_changes_that_are_meant_for_the_same_state_one_is_made() {
+async fn only_one_of_several_concurrent_changes_with_the_same_etag_succeeds() {
     let (Local { desk, .. }, _folder) = behind("127.0.0.1:1".parse().unwrap()).await;
     let caller = caller();
     let put = |weight: u32, only_if: Condition| {

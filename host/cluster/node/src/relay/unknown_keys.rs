@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_asks_so_often_at_once_and_then_as_time_passes() {
+    fn each_address_gets_a_burst_and_then_a_steady_rate() {
         let (unknown_keys, now) = (UnknownKeyLimiter::default(), Instant::now());
         assert_eq!(all(&unknown_keys, "203.0.113.9", now), BURST);
         let refused = unknown_keys.count(address("203.0.113.9"), now).unwrap_err();
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn the_addresses_of_one_network_are_one_and_too_many_networks_too() {
+    fn an_ipv6_network_shares_one_limit_and_so_do_addresses_beyond_the_table() {
         let (unknown_keys, now) = (UnknownKeyLimiter::default(), Instant::now());
         assert_eq!(all(&unknown_keys, "2001:db8:0:1::1", now), BURST);
         assert_eq!(all(&unknown_keys, "2001:db8:0:1:ffff::2", now), 0);

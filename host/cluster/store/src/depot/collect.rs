@@ -220,7 +220,7 @@ mod tests {
     const BLOBS: u8 = 16;
 
     #[tokio::test]
-    async fn whoever_puts_a_blob_does_not_wait_for_the_disk_of_a_collection() {
+    async fn garbage_collection_does_not_block_puts_while_it_syncs() {
         let dir = tempfile::tempdir().unwrap();
         let depot = Depot::open(dir.path()).unwrap();
         let mut folders = BTreeSet::new();

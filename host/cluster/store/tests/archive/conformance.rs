@@ -456,7 +456,7 @@ fn step() -> impl Strategy<Value = Step> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 8, ..ProptestConfig::default() })]
     #[test]
-    fn both_answer_the_same_whatever_is_done_to_them(
+    fn sqlite_and_postgres_agree_on_random_operations(
         steps in proptest::collection::vec(step(), 1..40)
     ) {
         let runtime = tokio::runtime::Runtime::new().unwrap();

@@ -107,7 +107,7 @@ async fn an_applied_file_that_was_changed_is_refused() {
 }
 
 #[tokio::test]
-async fn history_from_before_there_were_tenants_is_the_one_tenants() {
+async fn tasks_from_before_tenants_migrate_to_the_default_tenant() {
     let database = Database::sqlite();
     let ArchivePlace::File(path) = &database.place else {
         unreachable!()

@@ -18,7 +18,7 @@ fn at(url: &str) -> ArchivePlace {
 }
 
 #[tokio::test]
-async fn an_address_that_is_none_is_refused_without_being_shown() {
+async fn an_invalid_url_is_refused_without_showing_its_password() {
     for url in ["", "mysql://u:hunter2@h/d", "postgres://u:hunter2@h:port/d"] {
         let error = open_archive(&at(url)).await.unwrap_err();
         assert!(matches!(error, ArchiveError::Address), "{error}");
@@ -151,7 +151,7 @@ async fn a_column_that_a_later_program_adds_disturbs_no_running_one() {
 }
 
 #[tokio::test]
-async fn what_is_put_is_on_disk_whatever_the_database_is_set_to() {
+async fn writes_use_synchronous_commit_whatever_the_databases_default() {
     let database = Database::postgres();
     database
         .execute(

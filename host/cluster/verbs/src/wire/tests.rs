@@ -416,7 +416,7 @@ fn a_value_stands_under_its_name_and_its_group() {
 }
 
 #[test]
-fn another_verb_and_arguments_that_cannot_be_are_refused() {
+fn a_wrong_verb_and_invalid_arguments_are_refused() {
     for text in [
         r#"{"plugin":{"name":"votes"}}"#,
         r#"{"verifying_keys":{"name":"votes"}}"#,

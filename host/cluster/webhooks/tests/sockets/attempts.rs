@@ -27,7 +27,7 @@ async fn send(receiver: &Receiver) -> Result<u16, SendError> {
 }
 
 #[tokio::test]
-async fn a_letter_arrives_signed_with_nothing_else() {
+async fn a_notification_is_signed_and_has_only_the_expected_headers() {
     let receiver = Receiver::good().await;
     assert_eq!(send(&receiver).await.unwrap(), 204);
     let got = receiver.until(|got| got.len() == 1).await.remove(0);
@@ -50,7 +50,7 @@ async fn a_letter_arrives_signed_with_nothing_else() {
 }
 
 #[tokio::test]
-async fn a_letter_that_two_keys_sign_is_good_for_either() {
+async fn a_notification_signed_with_two_keys_verifies_under_either() {
     let receiver = Receiver::good().await;
     let keys = [SigningKey::from_bytes([1; 32]), KEY];
     let notification = Notification {
@@ -82,7 +82,7 @@ async fn a_redirect_is_an_answer_and_is_not_followed() {
 }
 
 #[tokio::test]
-async fn an_answer_without_end_is_left() {
+async fn an_endless_response_body_is_abandoned() {
     let (told, left) = oneshot::channel();
     let told = std::sync::Mutex::new(Some(told));
     let receiver = Receiver::new(move |mut stream, _| {
@@ -103,7 +103,7 @@ async fn an_answer_without_end_is_left() {
 }
 
 #[tokio::test]
-async fn a_head_without_end_is_no_answer() {
+async fn endless_response_headers_fail_the_attempt() {
     let receiver = Receiver::new(|mut stream, _| async move {
         stream.write_all(b"HTTP/1.1 200 OK\r\n").await.unwrap();
         while stream.write_all(b"x-x: yyyyyyyyyyyyyyyy\r\n").await.is_ok() {}
@@ -116,7 +116,7 @@ async fn a_head_without_end_is_no_answer() {
 }
 
 #[tokio::test]
-async fn what_is_no_http_is_no_answer() {
+async fn a_response_that_is_not_http_fails_the_attempt() {
     for answer in ["SSH-2.0-OpenSSH_9.6\r\n", "", "220 mail.example ESMTP\r\n"] {
         let receiver = Receiver::answering(answer).await;
         let failure = send(&receiver).await.unwrap_err().failure();
@@ -148,7 +148,7 @@ async fn a_receiver_that_never_answers_costs_the_limit_and_loses_its_connection(
 }
 
 #[tokio::test]
-async fn nobody_there_is_said() {
+async fn a_closed_port_is_a_connect_failure() {
     let receiver = Receiver::good().await;
     let (rules, url) = (rules(&[&receiver]), receiver.url());
     drop(receiver);
@@ -189,7 +189,7 @@ async fn a_name_that_leads_inside_after_it_was_checked_is_not_connected_to() {
 }
 
 #[tokio::test]
-async fn a_name_is_looked_up_once_and_what_it_led_to_is_connected_to() {
+async fn a_host_is_resolved_once_for_each_attempt() {
     let receiver = Receiver::good().await;
     // A second lookup in the same attempt would return an address with no listener.
     let resolver = ScriptedResolver::new(&["127.0.0.1", "127.9.9.9"]);
@@ -225,7 +225,7 @@ async fn the_machines_own_names_lead_inside() {
 }
 
 #[tokio::test]
-async fn what_a_name_leads_to_is_not_told_to_whoever_makes_a_webhook() {
+async fn a_refusal_does_not_reveal_how_a_host_resolves() {
     let rules = Rules {
         allow_http: true,
         ports: [80, 443].into_iter().collect(),

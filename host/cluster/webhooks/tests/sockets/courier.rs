@@ -40,7 +40,7 @@ fn tasks(from: u8, count: u8) -> Vec<TaskId> {
 }
 
 #[tokio::test]
-async fn a_dead_receiver_holds_up_nobody() {
+async fn a_dead_receiver_does_not_delay_other_receivers() {
     let (silent, failing) = (
         Receiver::silent().await,
         Receiver::answering("HTTP/1.1 500 X\r\ncontent-length: 0\r\n\r\n").await,
@@ -108,7 +108,7 @@ async fn a_receiver_that_comes_back_gets_what_waited() {
 }
 
 #[tokio::test]
-async fn what_waited_for_longer_than_it_would_be_tried_is_tried_all_the_same() {
+async fn events_older_than_the_retry_period_are_still_tried_after_an_outage() {
     let good = Receiver::good().await;
     // It came back with the cluster, and a moment later.
     let late = Receiver::new(|mut stream, turn| async move {
@@ -178,7 +178,7 @@ async fn a_receiver_that_is_gone_is_disabled_and_gets_what_waited_once_it_is_ena
 }
 
 #[tokio::test]
-async fn what_is_held_for_a_disabled_receiver_is_given_up_by_its_age() {
+async fn events_of_a_disabled_receiver_expire() {
     let gone = Receiver::good().await;
     let shelf = MemoryOutbox::new(vec![(webhook(1), gone.url(), tasks(1, 2))]);
     shelf.set_disabled(webhook(1), true);
@@ -219,7 +219,7 @@ async fn an_event_for_a_receiver_that_is_gone_and_cannot_be_disabled_is_given_up
 }
 
 #[tokio::test]
-async fn what_was_delivered_and_not_written_down_is_delivered_again_under_its_id() {
+async fn an_unrecorded_delivery_is_repeated_with_the_same_id() {
     let good = Receiver::good().await;
     let shelf = MemoryOutbox::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
     *shelf.lose.lock().unwrap() = 2;
@@ -242,7 +242,7 @@ async fn an_event_without_a_task_is_given_up_unsent() {
 }
 
 #[tokio::test]
-async fn a_letter_is_signed_at_the_wall_clocks_time_whatever_the_facts_have() {
+async fn a_signature_uses_the_wall_clock_and_not_the_ledgers_time() {
     let good = Receiver::good().await;
     let shelf = MemoryOutbox::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
     // More than the five minutes that receivers bear with.
@@ -256,7 +256,7 @@ async fn a_letter_is_signed_at_the_wall_clocks_time_whatever_the_facts_have() {
 }
 
 #[tokio::test]
-async fn only_who_leads_delivers() {
+async fn only_the_leader_delivers() {
     let good = Receiver::good().await;
     let shelf = MemoryOutbox::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
     *shelf.leads.lock().unwrap() = false;
@@ -311,7 +311,7 @@ async fn trials_beyond_a_tenants_share_are_refused_before_the_resolver_is_asked(
 }
 
 #[tokio::test]
-async fn an_event_that_somebody_asks_for_again_does_not_wait() {
+async fn a_replayed_event_skips_its_backoff() {
     let failing = Receiver::new(|mut stream, turn| async move {
         let status = if turn == 1 { 500 } else { 200 };
         let answer = format!("HTTP/1.1 {status} X\r\ncontent-length: 0\r\n\r\n");

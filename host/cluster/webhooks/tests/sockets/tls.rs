@@ -84,7 +84,7 @@ async fn a_receiver_is_known_by_the_name_in_the_url() {
 }
 
 #[tokio::test]
-async fn a_certificate_for_another_name_or_of_nobody_is_refused() {
+async fn an_untrusted_certificate_or_one_for_another_host_is_refused() {
     for (name, trusted) in [("other.example", true), ("hooks.example", false)] {
         let error = send(name, trusted).await.unwrap_err();
         assert_eq!(error.failure(), Failure::Tls, "{name}: {error}");
@@ -92,7 +92,7 @@ async fn a_certificate_for_another_name_or_of_nobody_is_refused() {
 }
 
 #[test]
-fn a_file_of_authorities_that_is_none_is_refused() {
+fn a_missing_or_empty_ca_file_is_refused() {
     let new = |path: &std::path::Path| {
         Sender::new(Rules::default(), ScriptedResolver::new(&[]), Some(path)).unwrap_err()
     };

@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_doubt_about_an_earlier_leader_changes_nothing() {
+    fn a_late_failure_of_an_earlier_connection_keeps_the_current_leader() {
         let route = route();
         let old = route.follow("a:1");
         let new = route.follow("a:1");

@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn a_malformed_attempt_id_is_none() {
+    fn a_malformed_attempt_id_does_not_parse() {
         let id = v1::AttemptId {
             task_id: vec![1; 15],
             attempt: 1,

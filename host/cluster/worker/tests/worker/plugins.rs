@@ -129,7 +129,7 @@ async fn a_loop_at_instantiation_ends_by_timeout() {
 }
 
 #[tokio::test]
-async fn what_is_no_component_is_refused_by_the_scan() {
+async fn the_scan_refuses_a_file_that_is_not_a_component() {
     let fixture = Fixture::new("scan");
     let text = fixture
         .depot
@@ -157,7 +157,7 @@ async fn parameters_that_are_not_text_are_refused() {
 }
 
 #[tokio::test]
-async fn a_component_that_nobody_has_is_an_error_of_the_depot() {
+async fn a_missing_component_is_a_depot_error() {
     let fixture = Fixture::new("nobody");
     let error = fixture
         .sandboxes()
@@ -178,7 +178,7 @@ async fn the_heaviest_component_that_the_scan_lets_pass_compiles_in_its_child() 
 }
 
 #[tokio::test]
-async fn calls_that_spin_wait_for_each_other_and_not_the_neighbour_for_them() {
+async fn a_spinning_plugin_does_not_block_other_plugins() {
     let fixture = Fixture::new("spin");
     let spinning = upload(&fixture.depot).await;
     let neighbour = component_with("", "i32.const 1024", "(nop) i32.const 1920");
@@ -244,7 +244,7 @@ async fn the_sandbox_for_neighbours_starts_when_the_others_are_at_work() {
 }
 
 #[tokio::test]
-async fn what_is_compiled_does_not_wait_for_a_compilation() {
+async fn a_compiled_plugin_does_not_wait_for_another_compilation() {
     let fixture = Fixture::new("queue");
     let known = upload(&fixture.depot).await;
     let sandboxes = fixture.sandboxes();

@@ -76,7 +76,7 @@ async fn keys_are_warm_the_second_time() {
 }
 
 #[tokio::test]
-async fn who_no_longer_waits_for_a_verifier_ends_neither_its_process_nor_its_keys() {
+async fn a_dropped_call_leaves_the_verifier_process_and_its_keys_alive() {
     let fixture = Fixture::new("abandoned");
     let digest = fixture.depot.put(circuit()).await.unwrap();
     let verifiers = fixture.provers();
@@ -194,7 +194,7 @@ async fn a_circuit_over_the_limits_is_refused_before_any_key_is_made() {
 }
 
 #[tokio::test]
-async fn what_is_too_large_for_this_worker_is_for_another_and_is_verified_here_all_the_same() {
+async fn a_worker_too_small_to_prove_a_circuit_still_verifies_its_proofs() {
     let fixture = Fixture::new("small");
     // Our own prover needs less memory for so small a circuit than stock halo2 for its verifying key.
     let mut config = fixture.provers_config();
@@ -227,7 +227,7 @@ async fn what_is_too_large_for_this_worker_is_for_another_and_is_verified_here_a
 }
 
 #[tokio::test]
-async fn a_circuit_that_nobody_has_is_an_error_of_the_depot() {
+async fn a_missing_circuit_is_a_depot_error() {
     let fixture = Fixture::new("missing");
     let digest = Digest::of(b"nothing");
     let error = fixture
