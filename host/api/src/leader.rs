@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_an_address_is_left_out() {
+    fn a_redirect_omits_invalid_addresses() {
         let long = format!("{}:1", "a".repeat(ADDRESS_BYTES_MAX));
         for address in [
             "",

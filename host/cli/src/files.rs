@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_node_refuses_is_refused_with_its_place() {
+    fn local_files_are_read_as_strict_json_and_errors_name_the_position() {
         for (document, code, place) in [
             ("{\"lo\": 0, \"lo\": 4}", "json.duplicate_key", "/lo"),
             ("[1, 18446744073709551616]", "json.number", "/1"),

@@ -192,7 +192,7 @@ async fn a_slow_line_is_waited_for_while_its_bytes_move_and_no_longer() {
 }
 
 #[tokio::test]
-async fn an_answer_of_something_else_is_foreign() {
+async fn a_response_from_another_kind_of_server_is_a_foreign_error() {
     for reply in [
         answer(200, "text/html", "<html>welcome to nginx"),
         answer(502, "text/html", "bad gateway"),
@@ -212,7 +212,7 @@ async fn an_answer_of_something_else_is_foreign() {
 }
 
 #[tokio::test]
-async fn an_answer_larger_than_any_is_not_read() {
+async fn an_oversized_response_is_not_read() {
     let head = "HTTP/1.1 200 X\r\ncontent-length: 1000000000000\r\n\r\n";
     let (client, _server) = script(vec![head.to_owned()]).await;
     let error = client.proof(TASK).await.unwrap_err();

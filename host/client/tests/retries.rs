@@ -110,7 +110,7 @@ async fn a_submission_is_made_again_under_one_key() {
 }
 
 #[tokio::test]
-async fn what_a_proxy_answers_for_a_node_is_asked_again_where_that_changes_nothing() {
+async fn proxy_errors_are_retried_only_for_idempotent_calls() {
     let proxy = |status| {
         let page = "<html>";
         let length = page.len();
@@ -220,7 +220,7 @@ async fn the_wait_that_a_node_asks_for_is_kept() {
 }
 
 #[tokio::test]
-async fn a_wait_that_is_too_long_is_the_callers() {
+async fn a_long_retry_after_is_returned_to_the_caller() {
     let (base, server) = script(vec![busy("retry-after: 3600\r\n")]).await;
     let error = client(&base).plugins().await.unwrap_err();
     assert_eq!(error.retry_after(), Some(Duration::from_secs(3600)));
@@ -228,7 +228,7 @@ async fn a_wait_that_is_too_long_is_the_callers() {
 }
 
 #[tokio::test]
-async fn tries_end() {
+async fn retries_stop_at_the_limit() {
     let (base, server) = script(vec![busy(""); 4]).await;
     let error = client(&base).plugins().await.unwrap_err();
     assert!(error.is_transient(), "{error:?}");

@@ -57,7 +57,7 @@ async fn serve(own: &Certificate, key: &KeyPair) -> String {
 }
 
 #[tokio::test]
-async fn a_node_is_believed_by_its_authority_alone() {
+async fn a_nodes_certificate_needs_a_trusted_authority() {
     let (url, authority) = server().await;
     let node = Client::builder(&url).authorities(authority.as_bytes());
     assert!(
@@ -82,7 +82,7 @@ async fn a_node_is_believed_by_its_authority_alone() {
 }
 
 #[test]
-fn authorities_that_are_none_are_refused() {
+fn invalid_ca_certificates_are_refused() {
     for text in [
         "",
         "-----BEGIN CERTIFICATE-----\n!!\n-----END CERTIFICATE-----\n",

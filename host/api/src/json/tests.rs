@@ -28,7 +28,7 @@ fn a_plain_document_reads_as_serde_json_reads_it() {
 }
 
 #[test]
-fn what_is_no_single_json_value_is_a_syntax_error_with_its_place() {
+fn invalid_json_is_a_syntax_error_with_its_line() {
     for text in [
         "",
         " ",
@@ -181,7 +181,7 @@ fn a_whole_number_is_an_integer_however_it_is_written() {
 }
 
 #[test]
-fn a_misfit_names_what_and_where() {
+fn a_type_error_names_the_field_and_its_path() {
     let unknown = misfit(json!({"plugin": "merkle", "input": 1, "prio": 1}));
     assert!(unknown.is(json::UNKNOWN_FIELD), "{unknown}");
     assert_eq!(unknown.path(), Some("/prio"));
@@ -201,7 +201,7 @@ fn a_misfit_names_what_and_where() {
 }
 
 #[test]
-fn a_request_that_is_no_object_is_a_misfit() {
+fn a_request_must_be_a_json_object() {
     for value in [json!(null), json!([]), json!("x"), json!(1)] {
         let problem = misfit(value);
         assert!(
@@ -212,7 +212,7 @@ fn a_request_that_is_no_object_is_a_misfit() {
 }
 
 #[test]
-fn an_array_is_no_object_at_any_depth() {
+fn an_array_is_refused_in_place_of_an_object_at_any_depth() {
     let batch: Result<BatchRequest, _> = typed(json!({"tasks": [[null, "merkle", null, 1]]}));
     let problem = batch.unwrap_err();
     assert!(problem.is(json::TYPE), "{problem}");
@@ -226,7 +226,7 @@ fn an_array_is_no_object_at_any_depth() {
 }
 
 #[test]
-fn a_plugin_is_shared_with_those_who_are_named_and_with_nobody_without_a_name() {
+fn only_shared_visibility_takes_a_list_of_tenants() {
     let shared: Sharing = typed(json!({"visibility": "shared", "with": ["acme"]})).unwrap();
     let with = vec!["acme".to_owned()];
     assert_eq!(shared, Sharing::Shared { with });

@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_signed_is_separated_from_every_other_use_of_the_key() {
+    fn the_signed_message_has_a_domain_separator() {
         let message = ComponentSignature::message(&[9; 32]);
         assert!(message.starts_with(b"aureole component v1\0"));
         assert_eq!(message.len(), 21 + 32);

@@ -231,7 +231,7 @@ fn every_operation_has_a_command_or_a_reason() {
 }
 
 #[test]
-fn every_command_comes_to_its_operation() {
+fn every_command_calls_its_api_operation() {
     let operations = operations();
     let key = SignerKey::from_seed("log.example", &[7; 32]).unwrap();
     let recorder = Recorder::start(checkpoint(&key));

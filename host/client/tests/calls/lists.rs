@@ -51,7 +51,7 @@ async fn a_page_is_read_when_its_first_task_is_taken() {
 }
 
 #[tokio::test]
-async fn an_act_is_done_only_on_what_was_seen() {
+async fn a_conditional_cancel_sends_the_etag_in_if_match() {
     let tagged = answer(
         200,
         "etag: \"abc\"\r\n",
@@ -71,7 +71,7 @@ async fn an_act_is_done_only_on_what_was_seen() {
 }
 
 #[tokio::test]
-async fn a_document_without_its_tag_is_no_nodes() {
+async fn a_tagged_read_fails_if_the_response_has_no_etag() {
     let (client, _server) = script(vec![document(&task("queued"))]).await;
     let error = client.task_tagged(TASK).await.unwrap_err();
     assert!(matches!(error, Error::Foreign { .. }), "{error:?}");

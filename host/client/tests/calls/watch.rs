@@ -37,7 +37,7 @@ async fn states(client: &Client) -> Vec<&'static str> {
 }
 
 #[tokio::test]
-async fn a_stream_that_breaks_is_made_again_by_a_reader_that_names_what_it_has() {
+async fn a_broken_event_stream_resumes_with_the_last_event_id() {
     let prove = event("1.running.prove", "running", Some("prove"));
     let (client, server) = script(vec![
         told(&format!(
@@ -63,7 +63,7 @@ async fn a_stream_that_breaks_is_made_again_by_a_reader_that_names_what_it_has()
 }
 
 #[tokio::test]
-async fn what_has_no_events_is_asked_instead() {
+async fn a_watch_polls_if_the_server_has_no_event_stream() {
     for without in [
         refusal(404, "request.route"),
         refusal(405, "request.method"),
@@ -84,7 +84,7 @@ async fn what_has_no_events_is_asked_instead() {
 }
 
 #[tokio::test]
-async fn a_node_without_a_place_for_one_more_watcher_is_asked_meanwhile() {
+async fn a_watch_polls_while_the_node_refuses_more_watchers() {
     let busy = refusal(503, "node.busy");
     let (client, server) = script(vec![
         busy.clone(),
@@ -98,7 +98,7 @@ async fn a_node_without_a_place_for_one_more_watcher_is_asked_meanwhile() {
 }
 
 #[tokio::test]
-async fn a_stream_that_falls_silent_is_given_up_for_questions() {
+async fn a_watch_polls_after_its_event_stream_times_out() {
     let first = stream(&event("0.queued.-", "queued", None));
     let replies = vec![Reply::Held(first), document(&task("failed"))];
     let (builder, _server) = serve(replies).await;
@@ -107,7 +107,7 @@ async fn a_stream_that_falls_silent_is_given_up_for_questions() {
 }
 
 #[tokio::test]
-async fn a_reader_who_is_said_to_have_all_looks_for_itself() {
+async fn a_watch_fetches_the_task_after_status_204() {
     let nothing = Reply::Whole("HTTP/1.1 204 X\r\nconnection: close\r\n\r\n".to_owned());
     let (client, _server) = script(vec![
         told(&event("1.running.verify", "running", Some("verify"))),

@@ -92,7 +92,7 @@ fn constants_are_short_when_they_or_their_negation_are_small() {
 }
 
 #[test]
-fn what_is_too_long_or_too_deep_is_cut_and_never_recurses() {
+fn long_and_deep_expressions_are_abbreviated_without_a_stack_overflow() {
     use Expression::{Advice, Sum};
     let mut nodes = vec![Advice(0)];
     nodes.extend((0..2000).map(|node| Sum(node, node)));

@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn a_schema_that_is_none_is_refused() {
+    fn an_invalid_schema_is_refused() {
         assert!(Schema::compile(&json!({"type": "nothing"})).is_err());
     }
 

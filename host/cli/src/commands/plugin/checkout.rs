@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_that_leads_to_no_sdk_gives_way_to_one_and_nothing_is_written_where_it_led() {
+    fn a_stale_sdk_link_is_replaced_without_writing_to_its_target() {
         let elsewhere = tempfile::tempdir().unwrap();
         for led_to in [Path::new("/nowhere"), elsewhere.path()] {
             let folder = tempfile::tempdir().unwrap();

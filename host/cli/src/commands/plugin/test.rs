@@ -344,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_out_as_expected_is_good() {
+    fn an_example_with_the_expected_result_passes() {
         for (expect, answer) in [
             (json!("proves"), proof()),
             (json!({"proves": {"product": "0x1E"}}), proof()),
@@ -360,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_out_otherwise_is_told_with_what_was_expected() {
+    fn a_failed_example_shows_the_actual_and_the_expected_result() {
         for (expect, answer, word) in [
             (json!("proves"), problem(), "input.invalid at /a"),
             (

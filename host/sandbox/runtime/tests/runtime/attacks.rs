@@ -151,7 +151,7 @@ fn an_allocator_that_answers_null_out_of_line_or_the_same_place_twice_harms_itse
 }
 
 #[test]
-fn nothing_that_a_plugin_could_count_on_differs_between_two_calls() {
+fn plugin_calls_are_deterministic() {
     let plugin = sources().load().unwrap();
     let circuit = |plugin: &Plugin| plugin.circuit("{}").unwrap().value;
     let witness = |plugin: &Plugin| plugin.witness("{}", "[]").unwrap().value;

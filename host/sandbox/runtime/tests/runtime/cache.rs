@@ -27,7 +27,7 @@ fn artifacts(dir: &tempfile::TempDir) -> Vec<PathBuf> {
 }
 
 #[test]
-fn what_was_put_is_found_again_by_another_process_of_the_node() {
+fn cached_code_is_found_after_reopening_the_cache() {
     let (dir, _, _) = filled();
     let again = CodeCache::open(dir.path()).unwrap();
     let trusted = again.get(&DIGEST).unwrap();
@@ -62,7 +62,7 @@ fn one_flipped_bit_anywhere_is_no_hit_and_the_code_can_be_put_again() {
 }
 
 #[test]
-fn what_is_only_looked_for_is_checked_as_what_is_read() {
+fn an_existence_check_also_detects_a_corrupt_file() {
     let (_dir, cache, file) = filled();
     assert!(cache.has(&DIGEST));
     assert!(!cache.has(&[8; 32]));

@@ -75,7 +75,7 @@ fn values_are_offered_where_the_plugin_left_them_and_copied_if_nobody_takes_them
 }
 
 #[test]
-fn values_that_are_no_values_are_offered_to_nobody() {
+fn malformed_witness_values_never_reach_the_callback() {
     for (data, code) in [
         // From the memory's end on.
         (

@@ -42,7 +42,7 @@ fn an_honest_component_is_accepted_and_counted() {
 }
 
 #[test]
-fn nothing_is_no_component() {
+fn an_empty_file_is_refused() {
     assert_eq!(code(b""), "plugin.empty");
 }
 

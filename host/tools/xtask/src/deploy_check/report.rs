@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_script_tells_is_counted_and_named() -> anyhow::Result<()> {
+    fn the_report_counts_a_scripts_results_and_names_its_failures() -> anyhow::Result<()> {
         let mut report = Report::default();
         let said = "echo 'ok   a: b'; echo 'FAIL c: d'; echo '     why'; echo 'ok   e'; exit 1";
         report.checks("helm", &mut script(said))?;

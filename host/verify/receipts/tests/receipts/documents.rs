@@ -70,7 +70,7 @@ fn no_bit_of_a_receipt_can_be_flipped() {
 }
 
 #[test]
-fn what_does_not_hold_is_named() {
+fn an_invalid_receipt_is_refused_with_its_reason() {
     let good = receipt(7);
     let other = Receipt {
         leaf: leaf(8),
@@ -108,7 +108,7 @@ fn what_does_not_hold_is_named() {
 }
 
 #[test]
-fn what_a_leaf_keeps_to_itself_is_checked_against_it() {
+fn an_opening_is_checked_against_its_leaf() {
     let good = receipt(7);
     let sealed = Receipt {
         opening: None,

@@ -134,7 +134,7 @@ fn texts_that_are_no_notes_are_refused() {
 }
 
 #[test]
-fn what_would_be_no_note_is_not_signed() {
+fn an_invalid_note_is_not_signed() {
     let key = signer("log", 1);
     let sign = |text: &str, keys: &[&SignerKey]| Note::sign(text, keys).unwrap_err();
     assert_eq!(sign("text", &[&key]), NoteError::Unterminated);
@@ -164,7 +164,7 @@ fn no_bit_of_a_signed_note_can_be_flipped() {
 
 proptest! {
     #[test]
-    fn what_parses_prints_as_it_was(text in "[a-zA-Z —\n+=/]{0,60}") {
+    fn a_parsed_note_prints_as_its_original_text(text in "[a-zA-Z —\n+=/]{0,60}") {
         if let Ok(note) = text.parse::<Note>() {
             prop_assert_eq!(note.to_string(), text);
         }

@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_prover_has_is_refused_by_name() {
+    fn unsupported_circuit_features_are_refused_by_name() {
         type Change = fn(&mut wit::ConstraintSystem);
         let changes: [(Change, &str); 6] = [
             (
