@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn one_in_memory_is_two_to_the_256th() {
+    fn the_montgomery_form_of_one_is_two_to_the_256th() {
         let mut one = [0; 32];
         one[0] = 1;
         let limbs: Vec<u8> = [

@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_a_killed_test_left_is_ended_and_nothing_else() -> anyhow::Result<()> {
+    async fn the_sweep_removes_only_the_nodes_and_folders_of_killed_tests() -> anyhow::Result<()> {
         let place = tempfile::tempdir()?;
         let [left, runs, foreign] = ["aureole-cluster-1", "aureole-cluster-2", "another"]
             .map(|name| place.path().join(name));

@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn a_life_one_call_after_the_other_is_explained() {
+    fn a_sequential_history_is_linearizable() {
         let life = [
             (1, 2, Call::Get, Answer::Missing),
             (3, 4, SUBMIT, accepted()),
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stale_read_is_found_and_one_that_overlaps_is_none() {
+    fn a_stale_read_is_a_violation_and_an_overlapping_read_is_allowed() {
         let stale = [
             (1, 2, SUBMIT, accepted()),
             (3, 4, Call::Get, done("a")),

@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_gone_or_changed_is_named_with_its_place() {
+    fn removed_and_changed_values_are_reported_with_their_paths() {
         let old = json!({"task": {"id": "1", "states": ["done", "failed"], "bytes": 5}});
         let new = json!({"task": {"states": ["done"], "bytes": 6}});
         let said = [

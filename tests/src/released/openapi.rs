@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn what_narrows_is_found_and_what_widens_is_not() -> anyhow::Result<()> {
+    fn only_a_narrowed_schema_is_a_breaking_change() -> anyhow::Result<()> {
         fn task(document: &mut Value) -> &mut Value {
             &mut document["components"]["schemas"]["Task"]
         }

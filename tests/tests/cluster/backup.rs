@@ -181,7 +181,7 @@ async fn each_restore_gives_the_log_a_key_of_its_own_and_a_moved_member_does_not
 }
 
 #[test]
-fn what_a_backup_puts_back_is_not_hidden_by_newer_tasks_in_the_cache() -> anyhow::Result<()> {
+fn restoring_a_backup_clears_its_clusters_cached_tasks() -> anyhow::Result<()> {
     let redis = Redis::start()?;
     let folder = tempfile::tempdir()?;
     let path = |name: &str| folder.path().join(name).display().to_string();

@@ -126,7 +126,7 @@ async fn all_usable(
 }
 
 #[tokio::test]
-async fn what_was_acknowledged_outlives_disk_after_disk() -> anyhow::Result<()> {
+async fn acknowledged_data_survives_successive_disk_losses() -> anyhow::Result<()> {
     let layout = Layout {
         workers: 1,
         ..Layout::default()

@@ -37,7 +37,7 @@ async fn a_leader_that_stood_still_shows_nothing_stale_when_it_goes_on() -> anyh
 }
 
 #[tokio::test]
-async fn everybody_pausing_in_turn_loses_nothing() -> anyhow::Result<()> {
+async fn pausing_random_processes_in_turn_loses_nothing() -> anyhow::Result<()> {
     rounds(Layout::default(), async |cluster, random| {
         let traffic = clients(cluster, calm(u64::MAX), random);
         let names = cluster.names();

@@ -228,8 +228,8 @@ async fn a_task_that_lost_too_many_workers_is_parked_and_the_others_go_on() -> a
 }
 
 #[tokio::test]
-async fn all_workers_gone_keep_nobody_from_submitting_and_finish_when_they_are_back()
--> anyhow::Result<()> {
+async fn all_workers_may_be_down_while_tasks_are_accepted_and_later_finished() -> anyhow::Result<()>
+{
     rounds(layout(), async |cluster, random| {
         let traffic = clients(cluster, calm(u64::MAX), random);
         traffic.goes_on(5).await?;

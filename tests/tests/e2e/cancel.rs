@@ -37,7 +37,7 @@ async fn cancelling_a_running_proof_stops_its_process() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn cancelling_is_of_what_was_seen_and_twice_gives_the_same_answer() -> anyhow::Result<()> {
+async fn cancelling_checks_the_etag_and_is_idempotent() -> anyhow::Result<()> {
     let Busy {
         node,
         circuit,

@@ -351,7 +351,7 @@ fn help_says_what_each_command_is_for() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn a_reader_that_goes_ends_a_command_without_a_word() -> anyhow::Result<()> {
+async fn a_closed_pipe_ends_a_command_silently() -> anyhow::Result<()> {
     let desk = Desk::new().await?;
     for line in ["--output json plugin list", "circuit show merkle"] {
         let (reader, writer) = io::pipe()?;

@@ -339,7 +339,7 @@ fn a_module_compiled_here_is_the_committed_one_and_proves() -> anyhow::Result<()
 }
 
 #[test]
-fn what_is_no_module_or_not_a_plugins_is_not_encoded() -> anyhow::Result<()> {
+fn encode_refuses_a_file_that_is_not_a_plugins_module() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     fs::write(folder.path().join("text.wasm"), "(module)")?;
     fs::write(folder.path().join("empty.wasm"), b"\0asm\x01\0\0\0")?;

@@ -63,7 +63,7 @@ fn refused(answer: &http::Answer, status: u16, code: &str) -> anyhow::Result<Str
 }
 
 #[tokio::test]
-async fn what_fits_no_worker_is_refused_with_the_figures() -> anyhow::Result<()> {
+async fn a_circuit_too_large_for_all_workers_is_refused_with_both_sizes() -> anyhow::Result<()> {
     let mut node = Node::start_with(Options {
         config: format!("[worker]\nmemory_bytes = {NOTHING}\n"),
         ..Options::default()

@@ -156,7 +156,7 @@ async fn answer(
 }
 
 #[tokio::test]
-async fn what_is_anothers_is_unknown_to_every_method_of_grpc() -> anyhow::Result<()> {
+async fn another_tenants_resources_are_unknown_to_every_grpc_method() -> anyhow::Result<()> {
     let receiver = Receiver::answering(200)?;
     let options = Options {
         config: Receiver::config(&[&receiver], 1_000),

@@ -77,7 +77,7 @@ const TOLD: [(&str, f64); 29] = [
 ];
 
 #[tokio::test]
-async fn a_proof_is_told_by_leader_worker_and_gateway() -> anyhow::Result<()> {
+async fn a_proof_appears_in_the_metrics_of_leader_worker_and_gateway() -> anyhow::Result<()> {
     let node = node().await?;
     let task = node
         .client()?
@@ -107,7 +107,7 @@ async fn a_proof_is_told_by_leader_worker_and_gateway() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn what_waits_is_told_by_tenant_priority_and_time() -> anyhow::Result<()> {
+async fn queue_metrics_show_tenant_priority_and_age() -> anyhow::Result<()> {
     let listen = "[metrics]\nlisten = \"127.0.0.1:0\"";
     let Busy { node, .. } = Busy::proving(listen).await?;
     // The only slot is taken for seconds.

@@ -264,7 +264,7 @@ async fn a_zero_character_is_refused_in_every_text_that_is_kept() -> anyhow::Res
 }
 
 #[tokio::test]
-async fn what_is_not_here_is_named() -> anyhow::Result<()> {
+async fn unknown_resources_get_their_error_codes() -> anyhow::Result<()> {
     let node = Node::shared().await?;
     let task = format!("tsk_{}", "0".repeat(32));
     let circuit = format!("cir_{}", "0".repeat(32));

@@ -111,7 +111,7 @@ async fn a_submission_made_again_is_the_same_task_when_its_plugin_was_retired_si
 }
 
 #[tokio::test]
-async fn an_api_key_asked_for_again_is_the_same_one_and_nobody_elses() -> anyhow::Result<()> {
+async fn creating_an_api_key_is_idempotent_for_each_administrator() -> anyhow::Result<()> {
     let node = Node::start()?;
     let path = "/api/v1/admin/keys";
     let asked = json!({"tenant": "default", "role": "auditor", "label": "ci"});

@@ -98,7 +98,7 @@ fn refusals(node: &Node, key: &str, ways: &[&str], id: &str) -> anyhow::Result<V
 }
 
 #[tokio::test]
-async fn what_is_anothers_is_answered_as_if_it_were_not_there() -> anyhow::Result<()> {
+async fn another_tenants_resources_look_like_missing_ones() -> anyhow::Result<()> {
     let receiver = Receiver::answering(200)?;
     let options = Options {
         config: Receiver::config(&[&receiver], 1_000),
@@ -152,7 +152,7 @@ async fn what_is_anothers_is_answered_as_if_it_were_not_there() -> anyhow::Resul
 }
 
 #[tokio::test]
-async fn a_plugin_is_used_by_whom_it_is_shared_with_and_retired_by_its_uploader()
+async fn a_shared_plugin_is_used_by_its_recipients_and_retired_only_by_its_uploader()
 -> anyhow::Result<()> {
     let node = Node::with_plugins(&["preimage"]).await?;
     let admin = node.client()?;
@@ -432,7 +432,7 @@ async fn allow(node: &Node, quotas: Quotas) -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn what_passes_a_quota_is_refused_before_it_reaches_a_disk() -> anyhow::Result<()> {
+async fn an_upload_over_quota_is_refused_before_it_reaches_a_disk() -> anyhow::Result<()> {
     let mut node = Node::with_plugins(&["merkle"]).await?;
     node.client()?
         .share_plugin("merkle", &Sharing::Public)

@@ -65,7 +65,7 @@ async fn delivery(
 }
 
 #[tokio::test]
-async fn the_end_of_a_proof_is_told_signed_and_without_what_went_in() -> anyhow::Result<()> {
+async fn a_finished_proof_sends_a_signed_event_without_its_inputs() -> anyhow::Result<()> {
     let receiver = Receiver::answering(204)?;
     let node = node_for(&receiver, NEVER_MS).await?;
     let client = node.client()?;
@@ -140,7 +140,7 @@ async fn an_event_waits_for_its_receiver_over_the_death_of_the_node() -> anyhow:
 }
 
 #[tokio::test]
-async fn an_event_that_nobody_takes_is_dead_until_it_is_replayed() -> anyhow::Result<()> {
+async fn an_undeliverable_event_is_dead_until_it_is_replayed() -> anyhow::Result<()> {
     let receiver = Receiver::answering(500)?;
     let node = node_for(&receiver, 700).await?;
     let client = node.client()?;
@@ -249,7 +249,7 @@ async fn a_url_that_leads_inside_is_refused_and_so_is_one_too_many() -> anyhow::
 }
 
 #[tokio::test]
-async fn a_node_that_is_not_told_to_sends_nothing() -> anyhow::Result<()> {
+async fn webhooks_are_off_by_default() -> anyhow::Result<()> {
     let node = Node::shared().await?;
     let receiver = Receiver::answering(200)?;
     let error = node.client()?.create_webhook(&request(&receiver)).await;

@@ -88,7 +88,7 @@ async fn every_hostile_witness_ends_its_task_by_its_code_without_a_proof() -> an
 }
 
 #[tokio::test]
-async fn what_is_odd_about_a_default_circuit_stands_in_the_plugins_record() -> anyhow::Result<()> {
+async fn a_default_circuits_lints_appear_in_the_plugins_record() -> anyhow::Result<()> {
     let node = node().await?;
     let folder = tempfile::tempdir()?;
     let odd = hostile_circuits().into_iter();

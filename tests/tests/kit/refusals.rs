@@ -11,7 +11,7 @@ fn refusal(author: &Author, arguments: &[&str]) -> anyhow::Result<String> {
 }
 
 #[test]
-fn a_name_that_no_node_takes_begins_nothing() -> anyhow::Result<()> {
+fn an_invalid_plugin_name_creates_no_files() -> anyhow::Result<()> {
     let author = Author::new(None)?;
     let said = refusal(&author, &["plugin", "new", "My_Plugin"])?;
     assert!(said.contains("lower-case letters"), "{said}");
@@ -28,7 +28,7 @@ fn a_folder_that_is_there_is_left_alone() -> anyhow::Result<()> {
 }
 
 #[test]
-fn an_sdk_that_is_none_is_refused_before_anything_is_written() -> anyhow::Result<()> {
+fn an_invalid_sdk_path_is_refused_before_anything_is_written() -> anyhow::Result<()> {
     let author = Author::new(None)?;
     let said = refusal(&author, &["plugin", "new", "circles", "--sdk", "/tmp"])?;
     assert!(said.contains("not an Aureole checkout"), "{said}");
@@ -124,7 +124,7 @@ fn a_circuit_above_a_nodes_largest_k_is_refused_with_the_setting_that_raises_it(
 }
 
 #[test]
-fn what_a_check_refuses_is_not_published() -> anyhow::Result<()> {
+fn a_plugin_that_fails_the_check_is_not_published() -> anyhow::Result<()> {
     // No node is there: it is not even asked.
     let author = Author::new(Some("http://127.0.0.1:9"))?;
     author.write("module.wasm", "\0asm\u{1}\0\0\0")?;

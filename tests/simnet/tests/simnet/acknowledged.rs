@@ -43,6 +43,6 @@ fn kept(promise: &Promise, tasks: &BTreeMap<TaskId, TaskPhase>) -> Result<(), St
 }
 
 #[test]
-fn what_was_acknowledged_is_kept() -> Result<(), String> {
-    holds("what_was_acknowledged_is_kept", check)
+fn acknowledged_writes_are_kept() -> Result<(), String> {
+    holds("acknowledged_writes_are_kept", check)
 }

@@ -21,8 +21,8 @@ pub(crate) fn check(history: &History) -> Result<(), String> {
 }
 
 #[test]
-fn everybody_catches_up() -> Result<(), String> {
-    holds("everybody_catches_up", check)
+fn every_member_catches_up() -> Result<(), String> {
+    holds("every_member_catches_up", check)
 }
 
 /// The schedule whose third member misses so much that only a snapshot helps.

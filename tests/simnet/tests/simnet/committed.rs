@@ -61,8 +61,8 @@ pub(crate) fn check(history: &History) -> Result<(), String> {
 }
 
 #[test]
-fn what_was_committed_stays() -> Result<(), String> {
-    holds("what_was_committed_stays", check)
+fn committed_entries_never_change() -> Result<(), String> {
+    holds("committed_entries_never_change", check)
 }
 
 #[test]

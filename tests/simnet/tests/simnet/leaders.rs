@@ -32,8 +32,8 @@ pub(crate) fn check(history: &History) -> Result<(), String> {
 }
 
 #[test]
-fn no_member_follows_a_leader_of_before() -> Result<(), String> {
-    holds("no_member_follows_a_leader_of_before", check)
+fn no_member_returns_to_an_earlier_leader() -> Result<(), String> {
+    holds("no_member_returns_to_an_earlier_leader", check)
 }
 
 #[test]
