@@ -78,6 +78,10 @@ pub(crate) const START: &str = "its start";
 /// This process's own executable on Linux, even if its file is gone.
 const OWN_EXECUTABLE: &str = "/proc/self/exe";
 
+/// Held while a child starts on macOS, which marks a new pipe as close-on-exec in a second step. A child that started
+/// in between would keep another's pipe open, and hide that one's crash.
+static SPAWNING: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+
 // === impl ChildCommand ===
 
 impl ChildCommand {
@@ -118,6 +122,10 @@ impl Process {
             program: command.program.display().to_string(),
             source,
         };
+        let alone = match cfg!(target_os = "macos") {
+            true => Some(SPAWNING.lock().await),
+            false => None,
+        };
         let mut child = Command::new(command.executable())
             .arg0(&command.program)
             .args(&command.args)
@@ -136,6 +144,7 @@ impl Process {
             .kill_on_drop(true)
             .spawn()
             .map_err(failed)?;
+        drop(alone);
         // The parent does this, not the child: many children at once cost most while they start.
         yield_to_others(&child, start.nice);
         let no_pipe = || failed(std::io::Error::other("a pipe is missing"));

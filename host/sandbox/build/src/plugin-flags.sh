@@ -1,4 +1,6 @@
 #!/bin/sh
+# macOS hides this variable of rustup's from a shell. From Rust 1.98 on, the linker finds LLVM only through it.
+export DYLD_FALLBACK_LIBRARY_PATH="${1%/bin/rustc}/lib:/usr/lib"
 # AUREOLE_STABLE_NAMES lists <FOLDER>NAME for each package that must not be compiled under the name of its folder.
 case "$AUREOLE_STABLE_NAMES" in
 *"<$CARGO_MANIFEST_DIR>"*)

@@ -139,8 +139,10 @@ pub(super) fn limit(start: &Start) -> Result<(), String> {
         _ => 0,
     };
     let addresses = start.memory_bytes.saturating_add(reserved);
-    // macOS has this limit but does not enforce it.
-    lower(Resource::As, addresses, addresses)?;
+    // macOS refuses a limit below what a process has mapped at its start, which is hundreds of GiB.
+    if !cfg!(target_os = "macos") {
+        lower(Resource::As, addresses, addresses)?;
+    }
     Ok(())
 }
 

@@ -11,4 +11,7 @@ for argument do
     esac
     previous=$argument
 done
+linker=$(command -v rust-lld)
+# As in plugin-flags.sh, for macOS.
+export DYLD_FALLBACK_LIBRARY_PATH="${linker%/rustlib/*}:/usr/lib"
 exec rust-lld "$@"
