@@ -213,6 +213,13 @@ impl Server {
     /// # Errors
     /// When it does not run.
     pub fn is_paused(&self) -> anyhow::Result<bool> {
+        if cfg!(target_os = "macos") {
+            let id = self.running()?.to_string();
+            let listed = Command::new("ps")
+                .args(["-o", "stat=", "-p", &id])
+                .output()?;
+            return Ok(listed.stdout.contains(&b'T'));
+        }
         let stat = fs::read_to_string(format!("/proc/{}/stat", self.running()?))?;
         let state = stat.rsplit_once(')').map(|(_, rest)| rest.trim_start());
         Ok(state.is_some_and(|state| state.starts_with('T')))

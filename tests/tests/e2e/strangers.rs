@@ -20,7 +20,11 @@ const WHILE_THEY_HOLD: Duration = Duration::from_secs(8);
 #[tokio::test]
 async fn strangers_who_take_every_connection_leave_the_node_its_files() -> anyhow::Result<()> {
     let options = Options {
-        through: vec!["prlimit".into(), format!("--nofile={DESCRIPTORS}")],
+        through: vec![
+            "sh".into(),
+            "-c".into(),
+            format!(r#"ulimit -n {DESCRIPTORS} && exec "$0" "$@""#),
+        ],
         ..Options::default()
     };
     let node = Node::start_with(options)?.having(&["preimage"]).await?;

@@ -27,6 +27,7 @@ async fn proving(config: &str, through: &[&str]) -> anyhow::Result<Node> {
     Ok(node)
 }
 
+#[cfg(target_os = "linux")]
 #[tokio::test]
 async fn a_prover_inherits_the_arithmetic_and_no_credential() -> anyhow::Result<()> {
     let through = ["env", "AUREOLE_ARITHMETIC=scalar", "PGPASSWORD=secret"];

@@ -75,6 +75,7 @@ async fn a_corrupted_blob_is_detected_and_healed_by_putting_it_again() {
     assert_eq!(depot.get(&digest, 10).await.unwrap().as_ref(), b"bytes");
 }
 
+#[cfg(target_os = "linux")]
 #[tokio::test]
 async fn a_blob_that_the_disk_does_not_give_any_more_is_healed_by_putting_it_again() {
     let (dir, depot) = depot();

@@ -65,6 +65,7 @@ fn once_its_key_is_destroyed_an_input_is_unreadable() {
     assert!(open_input(second.key.expose(), task(1), &first.bytes).is_err());
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_key_goes_also_from_a_disk_that_takes_nothing_more() {
     let (dir, vault) = vault();

@@ -117,6 +117,7 @@ async fn scrubbing_finds_and_repairs_a_corrupt_blob() {
     maintainer.stop().await;
 }
 
+#[cfg(target_os = "linux")]
 #[tokio::test]
 async fn a_blob_on_a_bad_sector_is_restored_from_another_member() {
     let town = BlobCluster::of(2).await;

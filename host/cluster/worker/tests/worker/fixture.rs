@@ -109,6 +109,17 @@ impl Fixture {
 
 /// Processor time that a process has used, in hundredths of a second; 0 if it is gone.
 fn ticks(id: i32) -> u64 {
+    if cfg!(target_os = "macos") {
+        // Its `ps` prints minutes, seconds and hundredths.
+        let listed = Command::new("ps")
+            .args(["-o", "time=", "-p", &id.to_string()])
+            .output();
+        let time = String::from_utf8(listed.unwrap().stdout).unwrap();
+        let parts = time.trim().split([':', '.']).zip([6000, 100, 1]);
+        return parts
+            .map(|(part, unit)| part.parse::<u64>().unwrap_or(0) * unit)
+            .sum();
+    }
     let stat = std::fs::read_to_string(format!("/proc/{id}/stat")).unwrap_or_default();
     let fields = stat.rsplit(')').next().unwrap_or_default();
     // User and system time are the 14th and 15th field; the name before is the 2nd.
