@@ -28,8 +28,8 @@ jobs:
           fetch-depth: 0
       - name: Install mdBook
         run: cargo install --locked --version 0.5.2 mdbook
-      - name: Install MinIO
-        run: '"$CONDA/bin/conda" create --yes --override-channels --channel conda-forge --prefix target/tools/minio minio-server'
+      - name: Let the tests install their tools with conda
+        run: echo "$CONDA/condabin" >> "$GITHUB_PATH"
       # As root, because a skipped test fails the run, and some tests cut links and mount disks.
       - name: Lint and test
         run: sudo --preserve-env env PATH="$PATH" HOME="$HOME" .ci/run --all
@@ -47,13 +47,13 @@ jobs:
           if-no-files-found: ignore
 
   builds:
-    name: Build ${{ matrix.what }}
+    name: Build and prove ${{ matrix.what }}
     strategy:
       fail-fast: false
       matrix:
         include:
-          - {what: for macOS, system: macos-15, flags: ""}
-          - {what: for Linux on Arm, system: ubuntu-24.04-arm, flags: ""}
+          - {what: on macOS, system: macos-15, flags: ""}
+          - {what: on Linux on Arm, system: ubuntu-24.04-arm, flags: ""}
           - {what: without default features, system: ubuntu-24.04, flags: --no-default-features}
     runs-on: ${{ matrix.system }}
     timeout-minutes: 60
@@ -61,10 +61,19 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - name: Build the program and start it
+      - name: Build the program
         env:
           FLAGS: ${{ matrix.flags }}
-        run: cargo run --locked --package aureole-cli ${FLAGS:+"$FLAGS"} -- --version
+        run: cargo build --locked --package aureole-cli ${FLAGS:+"$FLAGS"}
+      - name: Build a plugin, and prove with it
+        run: |
+          export PATH="$PWD/target/debug:$PATH"
+          cd "$RUNNER_TEMP"
+          aureole plugin new circles
+          echo '{"factors": [3, 5, 7]}' | aureole plugin prove circles --input - -o proof
+          aureole verify proof
+      - name: Prove on a node
+        run: cargo xtask demo
 
   benches:
     name: Compile the benches and fuzzers that have workspaces of their own

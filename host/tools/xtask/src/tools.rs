@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::Once;
 
+use anyhow::Context as _;
 use aureole_servers::Need;
 
 use crate::shell;
@@ -181,7 +182,9 @@ pub(crate) fn npm(folder: &Path, packages: &[&str]) -> anyhow::Result<()> {
 
 /// Makes an environment with these packages of conda-forge.
 fn conda(folder: &Path, packages: &[&str]) -> anyhow::Result<()> {
-    let mut create = Command::new("micromamba");
+    let is_installed = |name: &&str| Command::new(name).arg("--version").output().is_ok();
+    let program = ["micromamba", "conda"].into_iter().find(is_installed);
+    let mut create = Command::new(program.context("install micromamba or conda")?);
     create.args(["create", "--yes", "--quiet", "--override-channels"]);
     create.args(["--channel", "conda-forge", "--prefix"]);
     shell::run(create.arg(folder).args(packages))?;
