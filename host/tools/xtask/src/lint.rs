@@ -44,6 +44,9 @@ pub(crate) struct Options {
     /// Leave out clippy, the only lint that takes minutes
     #[arg(long)]
     no_clippy: bool,
+    /// Also check that every crate and test compiles for a Mac, which takes minutes more
+    #[arg(long, conflicts_with = "no_clippy")]
+    all: bool,
 }
 
 /// Runs the lints, the fast ones first. The scripts' linters are fetched and run while clippy compiles.
@@ -79,7 +82,24 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         clippy.args(["--manifest-path", manifest]);
         shell::run(clippy.args(arguments).args(DENY))?;
     }
+    if options.all {
+        for_macos(workspace)?;
+    }
     Ok(())
+}
+
+/// Nothing is linked, so build scripts get a compiler for C that does nothing, and need no SDK of Apple's.
+fn for_macos(workspace: &Path) -> anyhow::Result<()> {
+    const TARGET: &str = "aarch64-apple-darwin";
+    shell::step("checking Rust for macOS");
+    shell::run(
+        Command::new("rustup")
+            .args(["target", "add", TARGET])
+            .current_dir(workspace),
+    )?;
+    let mut check = shell::cargo(workspace);
+    check.envs(["CC", "AR"].map(|tool| (format!("{tool}_{TARGET}"), "true")));
+    shell::run(check.args(["check", "--workspace", "--all-targets", "--target", TARGET]))
 }
 
 pub(crate) fn format(workspace: &Path) -> anyhow::Result<()> {
