@@ -15,6 +15,7 @@ mod cluster;
 // The manual has commands that only these features bring.
 #[cfg(all(test, feature = "apps", feature = "evm", feature = "top"))]
 mod handbook;
+pub(crate) mod help;
 mod plugin;
 mod receipts;
 mod task;
@@ -30,6 +31,9 @@ pub(crate) use webhook::Webhook;
 /// The address of a node with the default configuration.
 pub(crate) const DEFAULT_URL: &str = "http://127.0.0.1:8080";
 
+/// The heading of the options that every command takes.
+const GLOBAL: &str = "Global options";
+
 /// Zero-knowledge proofs of sandboxed halo2 circuits, on your own machines.
 ///
 /// Start a node with `aureole dev`, upload a plugin, submit an input, and get a proof. Most other
@@ -43,12 +47,13 @@ pub(crate) const DEFAULT_URL: &str = "http://127.0.0.1:8080";
 )]
 pub(crate) struct Arguments {
     /// Output format: text for people, or JSON for programs
-    #[arg(long, global = true, value_enum, default_value_t = Output::Text)]
+    #[arg(long, global = true, help_heading = GLOBAL, value_enum, default_value_t = Output::Text)]
     pub(crate) output: Output,
     /// Address of the node
     #[arg(
         long,
         global = true,
+        help_heading = GLOBAL,
         env = "AUREOLE_URL",
         default_value = DEFAULT_URL
     )]
@@ -59,6 +64,7 @@ pub(crate) struct Arguments {
         long,
         visible_alias = "api-key-file",
         global = true,
+        help_heading = GLOBAL,
         value_name = "FILE",
         env = "AUREOLE_KEY_FILE"
     )]
@@ -68,6 +74,7 @@ pub(crate) struct Arguments {
     #[arg(
         long,
         global = true,
+        help_heading = GLOBAL,
         hide = true,
         env = "AUREOLE_KEY",
         hide_env_values = true
@@ -89,6 +96,9 @@ pub(crate) enum Output {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     // No doc comment here: it would replace the help text of each command's own struct.
+    #[command(after_help = "Examples:
+  aureole dev
+  aureole dev --nodes 3 --workers 2")]
     Dev(Dev),
     Serve(Serve),
     Migrate(Migrate),
@@ -98,9 +108,16 @@ pub(crate) enum Command {
     Apply(crate::commands::apply::Apply),
     /// Write, check and publish plugins; list, show and retire the plugins of a node
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  aureole plugin new circles
+  aureole plugin test circles
+  aureole plugin publish circles")]
     Plugin(Plugin),
     /// Show circuits and check inputs against them
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  aureole circuit show merkle
+  aureole circuit check merkle --input input.json")]
     Circuit(Circuit),
     /// Import and list the public parameters that proofs for Ethereum need
     #[cfg(feature = "evm")]
@@ -109,10 +126,18 @@ pub(crate) enum Command {
     /// Install the built-in circuits of the proof server for Midnight
     #[command(subcommand)]
     Midnight(crate::commands::midnight::Midnight),
+    #[command(after_help = "Examples:
+  aureole prove merkle --input input.json --file proof.json
+  aureole prove --local range --example --file proof.json")]
     Prove(Prove),
+    #[command(after_help = "Example:
+  aureole verify proof.json")]
     Verify(Verify),
     /// Submit, list, show, watch and cancel tasks
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  aureole task submit merkle --input input.json
+  aureole task list")]
     Task(Task),
     #[cfg(feature = "top")]
     Top(Top),
@@ -351,8 +376,8 @@ pub(crate) struct Prove {
     /// Plugin as NAME or NAME@VERSION; not with --local
     #[arg(required_unless_present = "local", conflicts_with = "local")]
     pub(crate) plugin: Option<String>,
-    /// Prove on this machine with this component, without a node
-    #[arg(long, value_name = "FILE.wasm")]
+    /// Prove on this machine without a node, with a component's FILE.wasm or the NAME of a bundled plugin
+    #[arg(long, value_name = "PLUGIN")]
     pub(crate) local: Option<PathBuf>,
     /// JSON file with the input; `-` reads standard input
     #[arg(long, value_name = "FILE", required_unless_present_any = ["inputs", "example"])]

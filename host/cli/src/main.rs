@@ -27,7 +27,14 @@ use arguments::{Arguments, Child, Command};
 static ALLOCATOR: allocator::BySize = allocator::BySize;
 
 fn main() -> ExitCode {
-    let arguments = Arguments::parse();
+    let arguments = Arguments::try_parse().unwrap_or_else(|error| {
+        // Only a run that ends in a help text pays for its groups.
+        arguments::help::command()
+            .try_get_matches()
+            .err()
+            .unwrap_or(error)
+            .exit()
+    });
     // Before anything else: the first multiplication in a field would be the end.
     if let Err(error) = aureole_prover::processor() {
         print::failure(arguments.output, &error.into());

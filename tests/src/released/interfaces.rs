@@ -125,22 +125,26 @@ fn command(
     let mut arguments: Vec<&str> = path.iter().map(String::as_str).collect();
     arguments.push("--help");
     let help = run(program, &arguments)?;
-    let (mut section, mut flag, mut below) = ("", String::new(), Vec::new());
+    let (mut section, mut flag, mut below) = (String::new(), String::new(), Vec::new());
     let (mut flags, mut needs) = (Map::new(), String::new());
     for line in help.lines() {
         let text = line.trim();
         if let Some(usage) = line.strip_prefix("Usage: ") {
             needs = needed(usage);
         } else if !line.starts_with(' ') && line.ends_with(':') {
-            section = line;
-        } else if section == "Commands:" && line.starts_with("  ") && !line.starts_with("   ") {
+            section = line.to_lowercase();
+        } else if section.ends_with("commands:")
+            && line.starts_with("  ")
+            && !line.starts_with("   ")
+        {
             below.extend(
                 text.split(' ')
                     .next()
                     .filter(|name| *name != "help")
                     .map(str::to_owned),
             );
-        } else if section == "Options:" && text.starts_with('-') && !text.starts_with("- ") {
+        } else if section.ends_with("options:") && text.starts_with('-') && !text.starts_with("- ")
+        {
             // `-o, --out <DIR>`; what the value is called is for people.
             for name in text.split(" <").next().unwrap_or_default().split(", ") {
                 name.clone_into(&mut flag);

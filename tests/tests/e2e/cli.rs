@@ -310,6 +310,19 @@ fn a_node_that_is_not_there_is_named() -> anyhow::Result<()> {
 }
 
 #[test]
+fn a_bundled_plugin_proves_locally_by_its_name() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    alone(
+        folder.path(),
+        "prove --local preimage --example --file proof.json",
+    )?
+    .text()?;
+    let verdict = alone(folder.path(), "verify proof.json")?.text()?;
+    assert!(verdict.contains("preimage"), "{verdict}");
+    Ok(())
+}
+
+#[test]
 fn help_says_what_each_command_is_for() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let help = alone(folder.path(), "--help")?.text()?;

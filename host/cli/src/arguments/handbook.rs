@@ -103,3 +103,17 @@ fn every_span_of_time_that_the_help_names_is_read() {
         assert!(duration(&span).is_ok(), "{span}");
     }
 }
+
+#[test]
+fn the_examples_of_the_main_commands_parse() {
+    let all = Arguments::command();
+    for name in ["dev", "plugin", "circuit", "prove", "verify", "task"] {
+        let examples = all.find_subcommand(name).unwrap().get_after_help().unwrap();
+        for example in examples.to_string().lines().skip(1) {
+            assert!(
+                Arguments::try_parse_from(words(example)).is_ok(),
+                "{example}"
+            );
+        }
+    }
+}

@@ -28,8 +28,13 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
     };
     let params = options.params.as_deref().map(read_json).transpose()?;
     if let Some(file) = &options.local {
-        let component =
-            std::fs::read(file).with_context(|| format!("could not read {}", file.display()))?;
+        let bundled = file.to_str().and_then(aureole_node::first_party_component);
+        let component = match bundled {
+            Some(component) if !file.is_file() => component.to_vec(),
+            _ => {
+                std::fs::read(file).with_context(|| format!("could not read {}", file.display()))?
+            }
+        };
         let to = &options.to;
         return local::run(context, component, options.chain, params, input, to).await;
     }
