@@ -3,7 +3,11 @@
 use std::collections::BTreeMap;
 
 use aureole_api::{MEDIA_TYPE, Problem, codes::Code};
-use schemars::{Schema, SchemaGenerator, generate::SchemaSettings, transform::RecursiveTransform};
+use schemars::{
+    Schema, SchemaGenerator,
+    generate::SchemaSettings,
+    transform::{RecursiveTransform, ReplaceBoolSchemas},
+};
 use serde_json::{Map, Value, json};
 
 use crate::Access;
@@ -82,7 +86,11 @@ impl Schemas {
                 settings.definitions_path = SCHEMAS.into();
                 settings.meta_schema = None;
             });
+            // Some generators of clients take `{}` for any value, but not `true`.
+            let mut no_booleans = ReplaceBoolSchemas::default();
+            no_booleans.skip_additional_properties = true;
             settings
+                .with_transform(no_booleans)
                 .with_transform(RecursiveTransform(as_enum))
                 .with_transform(RecursiveTransform(known_width))
         };
