@@ -226,17 +226,21 @@ fn show(run: &str, proof: &Proof) {
 }
 
 fn next_steps(program: &Path, url: &str, key_file: &Path, task: &str) {
-    let (program, key_file) = (program.display(), key_file.display());
+    let (folder, key_file) = (
+        program.parent().unwrap_or(program).display(),
+        key_file.display(),
+    );
     shell::step("what to try next (keep a node running with `cargo xtask demo --stay`)");
     println!(
-        "KEY=\"authorization: Bearer $(cat '{key_file}')\"\n\
+        "export PATH='{folder}':\"$PATH\"\n\
+         KEY=\"authorization: Bearer $(cat '{key_file}')\"\n\
          curl -H \"$KEY\" -X POST {url}/api/v1/tasks/merkle -H 'content-type: application/json' -d '{REQUEST}'\n\
          curl -H \"$KEY\" '{url}/api/v1/tasks/{task}?wait=30s'\n\
-         '{program}' --url {url} --key-file '{key_file}' task bundle {task} -o target/proof\n\
-         '{program}' verify target/proof\n\
+         aureole --url {url} --key-file '{key_file}' task bundle {task} -o target/proof\n\
+         aureole verify target/proof\n\
          curl -H \"$KEY\" -X POST {url}/api/v1/tasks/range -H 'content-type: application/json' -d '{{\"value\":\"42\",\"lo\":\"18\",\"hi\":\"99\",\"blinding\":\"0x{:064x}\"}}'\n\
          curl -H \"$KEY\" {url}/api/v1/plugins/merkle\n\
-         '{program}' --url {url} --key-file '{key_file}' task list",
+         aureole --url {url} --key-file '{key_file}' task list",
         7
     );
 }
