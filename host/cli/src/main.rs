@@ -5,7 +5,6 @@ use std::process::ExitCode;
 
 use clap::Parser as _;
 
-mod allocator;
 mod api_key;
 mod arguments;
 mod artifact;
@@ -24,7 +23,7 @@ mod workbench;
 use arguments::{Arguments, Child, Command};
 
 #[global_allocator]
-static ALLOCATOR: allocator::BySize = allocator::BySize;
+static ALLOCATOR: aureole_allocator::Allocator = aureole_allocator::Allocator;
 
 fn main() -> ExitCode {
     let arguments = Arguments::try_parse().unwrap_or_else(|error| {

@@ -1,8 +1,6 @@
 //! The other side of the bench `delegation`. For an empty line, this program makes a proof. For a proof in hex, it runs
 //! the crate's verifier. It prints an empty line after each success.
 
-#[path = "../../../host/cli/src/allocator.rs"]
-mod allocator;
 #[path = "../../library/voting/note.rs"]
 mod note;
 
@@ -15,7 +13,7 @@ use voting_crypto_deps::{halo2_proofs, orchard};
 
 /// The allocator of the platform's programs.
 #[global_allocator]
-static ALLOCATOR: allocator::BySize = allocator::BySize;
+static ALLOCATOR: aureole_allocator::Allocator = aureole_allocator::Allocator;
 
 fn main() -> anyhow::Result<()> {
     anyhow::ensure!(prepare_delegation_proving()?, "Zakura made no tables");

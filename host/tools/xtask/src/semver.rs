@@ -19,7 +19,8 @@ const RELEASE: &str = "108a77f7";
 const TOOL: &str = "cargo-semver-checks@0.51.0";
 
 /// Crates below these folders are parts of the program or of its tests. `docs/architecture.md` says so to users.
-const INTERNAL: [&str; 5] = [
+const INTERNAL: [&str; 6] = [
+    "host/allocator",
     "host/cluster",
     "host/json",
     "host/prove/wasm",

@@ -5,8 +5,6 @@
 //! `ratio` is the main figure; what comes before is for people.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
-#[path = "../../../../host/cli/src/allocator.rs"]
-mod allocator;
 mod cold_start;
 mod delegation;
 mod figures;
@@ -23,7 +21,7 @@ use anyhow::{Context as _, bail, ensure};
 
 /// What `aureole` runs with: stock halo2 has the same allocator beside it.
 #[global_allocator]
-static ALLOCATOR: allocator::BySize = allocator::BySize;
+static ALLOCATOR: aureole_allocator::Allocator = aureole_allocator::Allocator;
 
 #[tokio::main]
 async fn main() -> anyhow::Result<()> {

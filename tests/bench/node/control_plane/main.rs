@@ -3,8 +3,6 @@
 //! `control_plane fleet WORKERS TASKS SECONDS [PROOF_MS]` measures them with many workers that come and go.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
-#[path = "../../../../host/cli/src/allocator.rs"]
-mod allocator;
 mod fleet;
 mod group;
 mod queue;
@@ -21,7 +19,7 @@ use self::group::Client;
 
 /// What `aureole` runs with.
 #[global_allocator]
-static ALLOCATOR: allocator::BySize = allocator::BySize;
+static ALLOCATOR: aureole_allocator::Allocator = aureole_allocator::Allocator;
 
 /// The turn before the first that counts.
 const WARM_UP: Duration = Duration::from_secs(1);

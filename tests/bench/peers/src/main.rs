@@ -4,8 +4,6 @@
 //! `cargo xtask bench prove` writes the page. `peers author DEPTH K` is the other side of the bench `throughput`.
 
 mod action;
-#[path = "../../../../host/cli/src/allocator.rs"]
-mod allocator;
 mod cases;
 mod side;
 
@@ -23,7 +21,7 @@ use crate::{
 
 /// The allocator of the platform's programs, for all sides.
 #[global_allocator]
-static ALLOCATOR: allocator::BySize = allocator::BySize;
+static ALLOCATOR: aureole_allocator::Allocator = aureole_allocator::Allocator;
 
 /// Where parameters and recorded circuits are kept.
 const FOLDER: &str = "target/peers/cases";

@@ -54,15 +54,7 @@ const OWNERS: [(&str, &[&str]); 29] = [
     ("prost-reflect", &["host/cluster/gateway"]),
     ("jsonschema", &["host/sandbox/schema"]),
     ("chacha20poly1305", &["host/cluster/store"]),
-    (
-        "mimalloc",
-        &[
-            "host/cli",
-            "tests",
-            "tests/bench/peers",
-            "tests/bench/voting",
-        ],
-    ),
+    ("mimalloc", &["host/allocator"]),
     ("prometheus", &["host/cluster/telemetry"]),
     ("opentelemetry_sdk", &["host/cluster/telemetry"]),
     ("opentelemetry-otlp", &["host/cluster/telemetry"]),

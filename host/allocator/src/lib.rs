@@ -15,7 +15,9 @@ use mimalloc::MiMalloc;
 /// 2^16 rows. Larger blocks stay with mimalloc, because glibc would often map their pages anew.
 const MIDDLE_SIZES: RangeInclusive<usize> = (10 << 10)..=(4 << 20);
 
-pub(crate) struct BySize;
+/// Chooses between the two allocators by a block's size.
+#[derive(Clone, Copy, Debug)]
+pub struct Allocator;
 
 /// Calls the same method of the allocator that serves blocks of this size.
 macro_rules! forward {
@@ -29,7 +31,7 @@ macro_rules! forward {
 
 // SAFETY: a block is freed and resized with the size that it has, so by the allocator that made it.
 #[expect(unsafe_code, reason = "an allocator has no safe interface")]
-unsafe impl GlobalAlloc for BySize {
+unsafe impl GlobalAlloc for Allocator {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         // SAFETY: the caller's promises are those that both allocators need.
@@ -69,6 +71,9 @@ unsafe impl GlobalAlloc for BySize {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[global_allocator]
+    static ALLOCATOR: Allocator = Allocator;
 
     #[derive(Clone, Copy, PartialEq)]
     #[repr(align(64))]
