@@ -8,13 +8,10 @@ use std::{env, fs, io};
 
 /// What a plugin needs of the repository. The file by which an SDK is known comes last: one whose
 /// writing was cut short is none, and is written again.
-const PARTS: [&str; 18] = [
+const PARTS: [&str; 15] = [
     "Cargo.toml",
     "Cargo.lock",
     "rust-toolchain.toml",
-    "wit/circuit.wit",
-    "wit/0.2.0/circuit.wit",
-    "wit/0.3.0/circuit.wit",
     "plugins/ir/Cargo.toml",
     "plugins/ir/src",
     "plugins/bn254/Cargo.toml",

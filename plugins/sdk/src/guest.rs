@@ -22,16 +22,13 @@ mod v0_3;
     missing_debug_implementations,
     unreachable_pub,
     unsafe_code,
+    unused,
+    unused_qualifications,
     clippy::all,
     reason = "generated: the component ABI is raw pointers, and the WIT file has the documentation"
 )]
 pub mod bindings {
-    wit_bindgen::generate!({
-        path: "../../wit",
-        world: "circuit-plugin",
-        pub_export_macro: true,
-        default_bindings_module: "aureole_sdk::guest::bindings",
-    });
+    include!("guest/generated/circuit_plugin.rs");
 }
 
 use bindings::aureole::circuit::log;

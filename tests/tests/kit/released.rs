@@ -1,6 +1,7 @@
 //! An author who has a released program and no checkout.
 
 use crate::author::Author;
+use crate::ports::run;
 
 #[test]
 fn a_plugin_is_built_and_proved_with_the_sdk_that_the_program_carries() -> anyhow::Result<()> {
@@ -28,5 +29,25 @@ fn a_plugin_is_built_and_proved_with_the_sdk_that_the_program_carries() -> anyho
         lock.contains(&format!("name = \"aureole-sdk\"\n{other}")),
         "the plugin was built with another SDK"
     );
+    Ok(())
+}
+
+#[test]
+fn the_lock_file_of_an_sdk_that_ran_wit_bindgens_macro_still_serves_a_locked_build()
+-> anyhow::Result<()> {
+    let author = Author::new(None)?;
+    run(&author, ".", "aureole plugin new port")?;
+    author.edit(
+        "port/.aureole-sdk/Cargo.toml",
+        "[\"realloc\"]",
+        "[\"macros\", \"realloc\"]",
+    )?;
+    run(&author, "port", "cargo update --workspace")?;
+    run(&author, "port", "rm -r .aureole-sdk")?;
+    for (flag, has_macro) in [(" --locked", true), ("", false)] {
+        run(&author, "port", &format!("aureole plugin build{flag}"))?;
+        let lock = std::fs::read_to_string(author.path().join("port/Cargo.lock"))?;
+        assert_eq!(lock.contains("wit-bindgen-rust-macro"), has_macro);
+    }
     Ok(())
 }

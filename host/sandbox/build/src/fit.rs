@@ -14,7 +14,7 @@ use crate::error::Error;
 use crate::files::{self, Saved, failed, update};
 use crate::fork::{self, Halo2, series};
 use crate::graph::dependencies;
-use crate::workspace::{Package, Workspace};
+use crate::workspace::{Locked, Package, Workspace};
 
 /// Stands between a new line and the one that it replaces.
 const REPLACES: &str = " # replaces: ";
@@ -101,6 +101,23 @@ fn fitted(manifest: &str, replacements: &[(&str, String)]) -> String {
         text.push_str(line);
     }
     text
+}
+
+/// Earlier SDKs ran wit-bindgen's macro, and `--locked` also forbids cargo to remove packages from a lock file. So the
+/// SDK in the folder `sdk` asks for the macro in a locked build of a workspace, at `root`, that still lists it.
+pub(crate) fn follow_earlier_lock(sdk: &Path, root: &Path, locked: Locked) -> Result<(), Error> {
+    const MACRO: &str = "name = \"wit-bindgen-rust-macro\" version = \"0.61.";
+    const WITHOUT: &str = "[\"realloc\"]";
+    const WITH: &str = "[\"realloc\", \"macros\"]";
+    let path = sdk.join("Cargo.toml");
+    let Some(manifest) = files::read(&path)?.filter(|_| !sdk.is_symlink()) else {
+        return Ok(());
+    };
+    let lock = files::read(&root.join("Cargo.lock"))?.unwrap_or_default();
+    match locked == Locked::Yes && Vec::from_iter(lock.lines()).join(" ").contains(MACRO) {
+        true => update(&path, &manifest.replace(WITHOUT, WITH)),
+        false => update(&path, &manifest.replace(WITH, WITHOUT)),
+    }
 }
 
 /// Lets the SDK in the folder `sdk` be built beside a crate of another workspace. `root` is the plugin's workspace.

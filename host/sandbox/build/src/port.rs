@@ -116,6 +116,7 @@ impl Workspace {
         }
         let dependencies = self.ported_dependencies(package);
         let _alone = self.lock()?;
+        fit::follow_earlier_lock(sdk, self.root(), locked)?;
         if !dependencies.is_empty() {
             fit::admit_ported(sdk, self.root())?;
         }

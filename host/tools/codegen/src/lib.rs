@@ -1,4 +1,5 @@
-//! `cargo xtask codegen`: turns `proto/` into the Rust code under `host/api/src/generated/`.
+//! `cargo xtask codegen`: turns `proto/` into the Rust code under `host/api/src/generated/`, and `wit/` into
+//! the SDK's bindings.
 //!
 //! A program of its own, because what it needs would be compiled before every other task.
 //! The generated files are committed: no build script calls a compiler, and a reviewer sees what a
@@ -7,6 +8,8 @@
 //!
 //! It is a library so that `cargo test --doc` selects it. Without this crate, cargo builds proc-macro2 with
 //! other settings, and then nearly every dependency a second time.
+
+mod bindings;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -58,20 +61,29 @@ const SHARED_BYTES: [&str; 2] = [
     ".aureole.internal.v1.PutBlobRequest.bytes",
 ];
 
-/// Generates the wire code. With `check` nothing is written, and a difference is an error that names
+/// Generates all code. With `check` nothing is written, and a difference is an error that names
 /// the files.
 ///
 /// # Errors
 /// Also if a source is malformed, or a file cannot be written.
 pub fn run(workspace: &Path, check: bool) -> anyhow::Result<()> {
-    let generated = generate(workspace)?;
-    let folder = workspace.join(GENERATED);
-    let committed = read_folder(&folder)?;
+    update(&workspace.join(GENERATED), &generate(workspace)?, check)?;
+    update(
+        &workspace.join(bindings::FOLDER),
+        &bindings::generate(workspace)?,
+        check,
+    )
+}
+
+/// Gives a folder exactly these files, or with `check` only compares them.
+fn update(folder: &Path, generated: &BTreeMap<String, Vec<u8>>, check: bool) -> anyhow::Result<()> {
+    let committed = read_folder(folder)?;
     if check {
-        return compare(&generated, &committed);
+        return compare(generated, &committed)
+            .with_context(|| format!("checking {}", folder.display()));
     }
-    fs::create_dir_all(&folder).with_context(|| format!("creating {}", folder.display()))?;
-    for (name, text) in &generated {
+    fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
+    for (name, text) in generated {
         if committed.get(name) != Some(text) {
             let path = folder.join(name);
             fs::write(&path, text).with_context(|| format!("writing {}", path.display()))?;
@@ -183,7 +195,7 @@ fn compare(
         return Ok(());
     }
     bail!(
-        "{GENERATED} differs from proto/ in {}: run `cargo xtask codegen`",
+        "the generated code is out of date in {}: run `cargo xtask codegen`",
         stale.join(", ")
     )
 }
@@ -203,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn generated_code_is_what_the_protos_say() {
+    fn generated_code_is_what_the_protos_and_the_contract_say() {
         run(&workspace(), true).unwrap();
     }
 
@@ -231,9 +243,10 @@ mod tests {
         let out = folder.path().join(GENERATED);
         fs::create_dir_all(&out).unwrap();
         fs::write(out.join("stranger.rs"), "").unwrap();
-        assert!(run(folder.path(), true).is_err());
-        run(folder.path(), false).unwrap();
-        run(folder.path(), true).unwrap();
+        let generated = generate(folder.path()).unwrap();
+        assert!(update(&out, &generated, true).is_err());
+        update(&out, &generated, false).unwrap();
+        update(&out, &generated, true).unwrap();
         assert!(!out.join("stranger.rs").exists());
         assert!(out.join("x.v1.rs").exists());
     }

@@ -76,7 +76,7 @@ enum Verb {
     },
     /// Build that WebAssembly, and replace the committed modules with it
     Release(release::Options),
-    /// Generate the protobuf code
+    /// Generate the protobuf code and the SDK's bindings
     Codegen {
         /// Only check whether the committed code is up to date
         #[arg(long)]

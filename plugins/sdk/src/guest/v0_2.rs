@@ -11,21 +11,13 @@ use crate::{CircuitField, phases, record::WitnessInPieces};
     missing_debug_implementations,
     unreachable_pub,
     unsafe_code,
+    unused,
+    unused_qualifications,
     clippy::all,
     reason = "generated: the component ABI is raw pointers, and the WIT file has the documentation"
 )]
 pub mod bindings {
-    wit_bindgen::generate!({
-        path: ["../../wit", "../../wit/0.2.0", "../../wit/0.3.0"],
-        world: "aureole:circuit/circuit-in-pieces@0.3.0",
-        with: {
-            "aureole:circuit/log@0.1.0": crate::guest::bindings::aureole::circuit::log,
-            "aureole:circuit/types@0.1.0": crate::guest::bindings::aureole::circuit::types,
-        },
-        generate_all,
-        pub_export_macro: true,
-        default_bindings_module: "aureole_sdk::guest::v0_2::bindings",
-    });
+    include!("generated/circuit_in_pieces.rs");
 }
 
 use super::types as shared;

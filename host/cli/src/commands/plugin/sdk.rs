@@ -12,7 +12,7 @@ use super::new::put;
 /// Paths in the repository and what stands there, listed by `build.rs`.
 const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sdk.rs"));
 
-/// What of a checkout is linked to.
+/// What of a checkout is linked to. The SDK of an earlier release reads `wit`.
 const LINKED: [&str; 9] = [
     "Cargo.lock",
     "rust-toolchain.toml",
