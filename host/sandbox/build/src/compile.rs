@@ -43,6 +43,10 @@ impl Workspace {
             .env("AUREOLE_STACK_BYTES", self.stack())
             .env_remove("AUREOLE_SYSTEM")
             .env_remove("AUREOLE_HOST_FLAGS");
+        // With huge pages for its allocator, rustc spends much less time in the kernel.
+        if cfg!(target_os = "linux") && std::env::var_os("MALLOC_CONF").is_none() {
+            cargo.env("MALLOC_CONF", "thp:always,metadata_thp:always");
+        }
         let own = profile(packages.iter().map(|package| &*package.name), goal);
         for setting in own.iter().chain(&carried.profile) {
             cargo.args(["--config", setting]);

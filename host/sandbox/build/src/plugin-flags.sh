@@ -41,6 +41,14 @@ fi
 if [ -n "$AUREOLE_SYSTEM" ] && [ -n "$CARGO_CRATE_NAME" ]; then
     # Allows `#![feature]`, which halo2-axiom 0.4 and halo2-base 0.4 have. The plugin pins its compiler.
     export RUSTC_BOOTSTRAP=1
+    # A plugin calls little of these crates. With the hint, a function is optimised only when another crate uses it.
+    case "$CARGO_CRATE_NAME" in aureole_ir | blake2b_simd | halo2_proofs | pasta_curves | sha2 | tracing_core)
+        case " $* " in *" opt-level=3 "*)
+            "$1" -Zhelp | grep -q hint-mostly-unused && set -- "$@" -Zhint-mostly-unused
+            ;;
+        esac
+        ;;
+    esac
     case "$CARGO_PRIMARY_PACKAGE $* " in
     1*" --target "*)
         # `force` links a crate that the source does not name.
