@@ -15,6 +15,7 @@ mod fetched;
 mod lock;
 mod native;
 mod original;
+mod pins;
 mod settings;
 #[cfg(test)]
 mod tests;

@@ -7,7 +7,7 @@ use serde_json::json;
 use toml::{Table, Value};
 
 /// Ends each line that the build writes. A mark on each line survives `cargo add`, which moves tables.
-const MARK: &str = "# copied";
+pub(super) const MARK: &str = "# copied";
 
 const HEADING: &str =
     "# `aureole plugin build` rewrites the marked lines from the ported crate's workspace.";

@@ -1,23 +1,27 @@
 //! Brings a plugin's manifest, configuration and lock file up to date with its ported crates.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use toml::Table;
 
 use super::features::Features;
-use super::lock::Lock;
+use super::lock::{Id, Lock};
 use super::settings::{self, Settings};
 use super::tree::Tree;
 use super::{Carried, Ported, Prepared, config};
 use crate::error::Error;
 use crate::files::{self, Saved};
+use crate::fork::CRATES_IO;
 use crate::graph::EVERY_TARGET;
 use crate::workspace::{Locked, Package, Workspace};
 
 /// Cargo holds on to every locked version, and fails at a conflict. If the lock file lacks a dependency of a crate in a
 /// folder, it takes the locked versions as preferences. This dependency of the SDK is left out for that.
 const UNLOCKED_AT_A_CONFLICT: &str = "wit-bindgen";
+
+/// The packages of the ported crates that the plugin locks differently, each with a sentence that says so.
+type Differences = BTreeMap<Id, String>;
 
 /// The work of bringing one plugin's files up to date.
 pub(super) struct Update<'a> {
@@ -266,12 +270,29 @@ impl<'a> Update<'a> {
         }
         self.seed = merged.to_string();
         let mut outcome = self.attempt(&self.seed.clone());
+        let preferred = merged.without(UNLOCKED_AT_A_CONFLICT);
         if let Err(Error::Failed { .. }) = outcome {
-            outcome = self.attempt(&merged.without(UNLOCKED_AT_A_CONFLICT).to_string());
+            outcome = self.attempt(&preferred.to_string());
         }
-        let (tree, after) = outcome.inspect_err(|error| self.blame_vendor_folders(error))?;
-        for (name, change) in before {
-            if !after.contains_key(&name) && !self.prepared.changes.contains(&change) {
+        let (mut tree, mut after) =
+            outcome.inspect_err(|error| self.blame_vendor_folders(error))?;
+        let (mut pins, mut tried) = (BTreeSet::new(), BTreeSet::new());
+        while let Some(id) = after
+            .keys()
+            .find(|id| id.repository() == CRATES_IO && !tried.contains(*id))
+            .cloned()
+        {
+            tried.insert(id.clone());
+            pins.insert(id.clone());
+            if let Some(lock) = self.workspace.lock_with(self.package, &preferred, &pins)? {
+                (tree, after) = self.attempt(&lock)?;
+                self.seed = lock;
+            } else {
+                pins.remove(&id);
+            }
+        }
+        for (id, change) in before {
+            if !after.contains_key(&id) && !self.prepared.changes.contains(&change) {
                 self.prepared.changes.push(change);
             }
         }
@@ -279,7 +300,7 @@ impl<'a> Update<'a> {
             true => "depend on a clone of the crate's repository, and ",
             false => "",
         };
-        for (name, difference) in after {
+        for (Id { name, .. }, difference) in after {
             let text = format!(
                 "{difference}, which another dependency of the plugin needs: {first}move the crate's workspace to it \
                  with `cargo update {name}`, and update any patch of it"
@@ -290,7 +311,7 @@ impl<'a> Update<'a> {
     }
 
     /// Has cargo complete a lock file. Returns what it compiles, and the packages that differ from the ported crates'.
-    fn attempt(&mut self, seed: &str) -> Result<(Tree, BTreeMap<String, String>), Error> {
+    fn attempt(&mut self, seed: &str) -> Result<(Tree, Differences), Error> {
         files::update(&self.lock_path(), seed)?;
         self.prepared.halo2 = self.workspace.fit_sdk(self.package, self.sdk)?;
         let features = self.package.features();
@@ -327,7 +348,7 @@ impl<'a> Update<'a> {
                     continue;
                 };
                 let text = format!("{file} has {name} {theirs} in place of the plugin's {ours}");
-                differences.insert(name, text);
+                differences.insert(theirs, text);
             }
         }
         Ok((tree, differences))
