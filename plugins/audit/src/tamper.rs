@@ -161,6 +161,18 @@ struct TamperingAssignment<'a, CS>(&'a mut CS);
 impl<C: Circuit<F>, F: Field> Circuit<F> for Tampering<C> {
     type Config = C::Config;
     type FloorPlanner = TamperingPlanner<C::FloorPlanner>;
+    #[cfg(feature = "circuit-params")]
+    type Params = C::Params;
+
+    #[cfg(feature = "circuit-params")]
+    fn params(&self) -> Self::Params {
+        self.0.params()
+    }
+
+    #[cfg(feature = "circuit-params")]
+    fn configure_with_params(meta: &mut ConstraintSystem<F>, params: Self::Params) -> Self::Config {
+        C::configure_with_params(meta, params)
+    }
 
     fn without_witnesses(&self) -> Self {
         Self(self.0.without_witnesses())

@@ -5,10 +5,9 @@
 
 use aureole_sdk::ff::PrimeField as _;
 use aureole_sdk::record::Appender;
-use halo2_axiom::halo2curves::bn256::Fr;
 use halo2_axiom::plonk::Assigned;
 
-use crate::{from_axiom, montgomery};
+use crate::field::{AxiomFr as Fr, cheapest_bytes, from_axiom};
 
 /// Values in the cache, which takes 64 KiB.
 const SLOTS: usize = 1 << 10;
@@ -40,7 +39,11 @@ impl Direct {
             let Assigned::Trivial(value) = value()? else {
                 return None;
             };
-            let bytes = montgomery(value);
+            let bytes = cheapest_bytes(value);
+            if cfg!(feature = "pasta") {
+                // These are the integer already.
+                return Some(bytes);
+            }
             let limbs: [u64; 4] =
                 std::array::from_fn(|at| u64::from_le_bytes(bytes.as_chunks().0[at]));
             let (kept, integer) = &mut self.cache[limbs[1] as usize % SLOTS];

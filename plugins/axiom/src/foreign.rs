@@ -2,9 +2,9 @@
 
 #[cfg(not(target_arch = "wasm32"))]
 use aureole_sdk::ir;
-use halo2_axiom::halo2curves::bn256::Fr;
 use halo2_axiom::plonk::ConstraintSystem;
 
+use crate::field::AxiomFr as Fr;
 use crate::record::{column_of, simple_in};
 
 /// Whether the system has a computed table or reads a fixed column on another row. A simple selector in a lookup

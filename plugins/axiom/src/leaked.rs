@@ -4,10 +4,9 @@
 //! value can be freed soundly; a sandbox's memory ends with the call. Cells with equal values share one, which
 //! covers the bits and bytes that fill the widest circuits.
 
-use halo2_axiom::halo2curves::bn256::Fr;
 use halo2_axiom::plonk::Assigned;
 
-use crate::montgomery;
+use crate::field::{AxiomFr as Fr, cheapest_bytes};
 
 /// Values that are remembered: enough that few of the 256 bytes share a slot.
 const SLOTS: usize = 1 << 12;
@@ -27,7 +26,7 @@ impl Leaked {
             Assigned::Trivial(element) => element,
             Assigned::Rational(..) => return leak(),
         };
-        let [low, high, ..] = montgomery(element);
+        let [low, high, ..] = cheapest_bytes(element);
         let slot = &mut self.0[usize::from(u16::from_le_bytes([low, high])) % SLOTS];
         let same = slot.filter(|kept| matches!(kept, Assigned::Trivial(kept) if kept == element));
         let shared = same.unwrap_or_else(leak);

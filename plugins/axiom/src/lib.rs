@@ -17,11 +17,15 @@
 //! circuit: with plain `keygen_vk` if the plugin sets `COMBINE_SELECTORS` to `false`.
 //!
 //! With the feature `pse` the same code wraps circuits of PSE's fork, from which halo2-axiom descends.
+//! With the feature `pasta` the circuits of either fork are over [`Fp`](aureole_sdk::Fp).
 
 pub extern crate halo2_wrapped as halo2_axiom;
 
 mod compare;
 mod direct;
+#[cfg_attr(feature = "pasta", path = "pasta.rs")]
+#[cfg_attr(not(feature = "pasta"), path = "bn254.rs")]
+mod field;
 mod foreign;
 #[cfg(not(feature = "pse"))]
 mod leaked;
@@ -34,20 +38,18 @@ mod system;
 
 use std::any::Any;
 use std::cell::RefCell;
+use std::fmt;
 use std::rc::{Rc, Weak};
-use std::{fmt, io};
 
-use aureole_sdk::bn254::Fr;
-use aureole_sdk::ff::PrimeField as _;
 use aureole_sdk::halo2_proofs::circuit::Layouter;
 use aureole_sdk::halo2_proofs::plonk;
 use aureole_sdk::{ir, wrapper};
-use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
-use halo2_axiom::halo2curves::serde::SerdeObject as _;
 use halo2_axiom::plonk::{Circuit, Column, ConstraintSystem, Fixed, FloorPlanner as _};
 
 #[cfg(feature = "pse")]
 pub use self::{Axiom as Pse, from_axiom as from_pse, to_axiom as to_pse};
+use field::{AxiomFr, Fr};
+pub use field::{from_axiom, to_axiom};
 #[cfg(feature = "pse")]
 #[allow(
     unused_imports,
@@ -126,11 +128,17 @@ impl<C: Circuit<AxiomFr> + 'static> plonk::Circuit<Fr> for Axiom<C> {
         let refusal = phases.as_ref().err().map(ToString::to_string);
         #[cfg(feature = "pse")]
         let refusal = refusal.or_else(|| pse::refusal(&system));
+        let columns = Rc::new(Columns::new(&system, phases.unwrap_or_default(), meta));
+        #[cfg(feature = "pasta")]
+        let refusal = field::refusal(&system)
+            .or(refusal)
+            .or_else(|| field::capped_degree(&system, meta.degree()));
+        wrapper::allow_separate_selectors();
         Config {
             own,
             refusal,
             constants: system.constants().clone(),
-            columns: Rc::new(Columns::new(&system, phases.unwrap_or_default(), meta)),
+            columns,
         }
     }
 
@@ -154,51 +162,5 @@ impl<C> fmt::Debug for Axiom<C> {
     /// Shows nothing of the circuit: it may have a witness.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Axiom").finish_non_exhaustive()
-    }
-}
-
-/// The same element for `halo2-axiom`.
-#[must_use]
-pub fn to_axiom(value: Fr) -> AxiomFr {
-    AxiomFr::from_raw(ir::FieldElement(value.to_repr()).to_limbs())
-}
-
-/// The same element for the SDK.
-#[must_use]
-pub fn from_axiom(value: AxiomFr) -> Fr {
-    Fr::from_montgomery(&montgomery(&value)).unwrap_or_default()
-}
-
-/// The Montgomery form, which both fields keep.
-#[inline]
-fn montgomery(value: &AxiomFr) -> [u8; 32] {
-    let mut bytes = [0; 32];
-    let written = value.write_raw(&mut Limbs(bytes.as_chunks_mut().0.iter_mut()));
-    assert!(
-        written.is_ok(),
-        "this version of halo2curves is not supported"
-    );
-    bytes
-}
-
-/// Takes eight bytes at a time. A slice's writer copies any length, for which a sandbox calls its host.
-struct Limbs<'a>(std::slice::IterMut<'a, [u8; 8]>);
-
-impl io::Write for Limbs<'_> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.write_all(bytes).map(|()| bytes.len())
-    }
-
-    #[inline]
-    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
-        let (Some(limb), Ok(bytes)) = (self.0.next(), <[u8; 8]>::try_from(bytes)) else {
-            return Err(io::ErrorKind::InvalidInput.into());
-        };
-        *limb = bytes;
-        Ok(())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
     }
 }

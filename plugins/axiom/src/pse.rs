@@ -1,8 +1,9 @@
 //! What differs among the versions and features of PSE's fork, and what it has beyond halo2-axiom.
 
 use aureole_sdk::wrapper;
-use halo2_axiom::halo2curves::bn256::Fr;
 use halo2_axiom::plonk::{Circuit, ConstraintSystem};
+
+use crate::field::AxiomFr as Fr;
 
 /// The error of `synthesize`: `ErrorFront` in version 0.4, and `Error` before.
 pub(crate) type Error = <() as Version>::Error;

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap};
 
-use halo2_axiom::halo2curves::bn256::Fr;
+use halo2_axiom::halo2curves::ff::PrimeField;
 use halo2_axiom::plonk::{Any, Column, ColumnType, ConstraintSystem, Expression};
 use halo2_axiom::poly::Rotation;
 
@@ -24,10 +24,10 @@ pub(crate) trait MinimumDegree: std::fmt::Debug {
     }
 }
 
-impl MinimumDegree for ConstraintSystem<Fr> {}
+impl<F: PrimeField> MinimumDegree for ConstraintSystem<F> {}
 
 /// The system as data, in the form that the SDK gives those of `halo2_proofs`.
-pub(crate) fn record(system: &ConstraintSystem<Fr>) -> ir::ConstraintSystem {
+pub(crate) fn record<F: PrimeField>(system: &ConstraintSystem<F>) -> ir::ConstraintSystem {
     let simple = simple_selectors(system);
     let selectors = (0..system.num_selectors()).map(|index| match simple.contains(&index) {
         true => ir::Selector::Simple,
@@ -56,7 +56,7 @@ pub(crate) fn record(system: &ConstraintSystem<Fr>) -> ir::ConstraintSystem {
         ..ir::ConstraintSystem::default()
     };
     let nodes = Nodes::default();
-    let roots = |list: &[Expression<Fr>]| {
+    let roots = |list: &[Expression<F>]| {
         Vec::from_iter(list.iter().map(|tree| nodes.add_tree(tree, &columns)))
     };
     let constraint = |expression| ir::Constraint {
@@ -110,8 +110,16 @@ impl Nodes {
         })
     }
 
-    fn add_tree(&self, tree: &Expression<Fr>, system: &ir::ConstraintSystem) -> ir::NodeIndex {
-        let element = |value: Fr| ir::FieldElement(value.to_bytes());
+    fn add_tree<F: PrimeField>(
+        &self,
+        tree: &Expression<F>,
+        system: &ir::ConstraintSystem,
+    ) -> ir::NodeIndex {
+        let element = |value: F| {
+            let mut element = ir::FieldElement::ZERO;
+            element.0.copy_from_slice(value.to_repr().as_ref());
+            element
+        };
         let cell = |node: fn(u32) -> Node, list: &[ir::Query], column, at| {
             let found = list.iter().position(|other| *other == query(column, at));
             self.add(node(found.map_or(u32::MAX, |index| index as u32)))
@@ -181,22 +189,22 @@ fn column(column: &Column<Any>) -> ir::Column {
     }
 }
 
-pub(crate) fn column_of(table: &Expression<Fr>) -> Option<usize> {
+pub(crate) fn column_of<F: PrimeField>(table: &Expression<F>) -> Option<usize> {
     match table {
         Expression::Fixed(query) if query.rotation().0 == 0 => Some(query.column_index()),
         _ => None,
     }
 }
 
-pub(crate) fn simple_selectors(system: &ConstraintSystem<Fr>) -> BTreeSet<usize> {
+pub(crate) fn simple_selectors<F: PrimeField>(system: &ConstraintSystem<F>) -> BTreeSet<usize> {
     let gates = system.gates().iter().flat_map(|gate| gate.polynomials());
     let lookups = system.lookups().iter();
     let sides = lookups.flat_map(|lookup| [lookup.input_expressions(), lookup.table_expressions()]);
     simple_in(gates.chain(sides.flatten()))
 }
 
-pub(crate) fn simple_in<'a>(
-    expressions: impl Iterator<Item = &'a Expression<Fr>>,
+pub(crate) fn simple_in<'a, F: PrimeField>(
+    expressions: impl Iterator<Item = &'a Expression<F>>,
 ) -> BTreeSet<usize> {
     let mut simple = BTreeSet::new();
     for expression in expressions {

@@ -7,7 +7,6 @@
 use std::any::Any as AnyType;
 use std::cell::RefCell;
 
-use aureole_sdk::bn254::Fr;
 use aureole_sdk::ff::Field;
 use aureole_sdk::halo2_proofs::circuit::{Cell, Layouter, Region, Table, Value};
 use aureole_sdk::halo2_proofs::plonk::{
@@ -15,18 +14,17 @@ use aureole_sdk::halo2_proofs::plonk::{
     Selector,
 };
 use halo2_axiom::circuit::Value as AxiomValue;
-use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::plonk as axiom;
 #[cfg(not(feature = "pse"))]
 use halo2_axiom::plonk::Error as ForkError;
 
 use crate::direct::Direct;
+use crate::field::{AxiomFr, Fr, from_axiom, to_axiom};
 #[cfg(not(feature = "pse"))]
 use crate::leaked::Leaked;
 #[cfg(feature = "pse")]
 use crate::pse::Error as ForkError;
 use crate::system::Columns;
-use crate::{from_axiom, to_axiom};
 
 type Result<T = ()> = std::result::Result<T, Error>;
 

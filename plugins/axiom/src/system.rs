@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use aureole_sdk::bn254::Fr;
 use aureole_sdk::ff::Field as _;
 use aureole_sdk::halo2_proofs::plonk::{
     self, Advice, Any, Column, Constraint, Expression, Fixed, Instance, Selector, TableColumn,
@@ -10,13 +9,13 @@ use aureole_sdk::halo2_proofs::plonk::{
 };
 use aureole_sdk::halo2_proofs::poly::Rotation;
 use aureole_sdk::{ir, phases, wrapper};
-use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::plonk as axiom;
 
+use crate::field::{AxiomFr, Fr, from_axiom};
+use crate::foreign::is_foreign;
 #[allow(unused_imports, reason = "halo2-axiom has this getter from 0.5.2 on")]
 use crate::record::MinimumDegree as _;
 use crate::record::{column_of, simple_selectors};
-use crate::{foreign::is_foreign, from_axiom};
 
 /// Names the gate that stands in for those of a foreign system. It never holds, so no test passes without them.
 const STAND_IN: &str =

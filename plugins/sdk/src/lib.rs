@@ -38,6 +38,7 @@ mod over;
 pub mod phases;
 mod plugin;
 pub mod record;
+mod selectors;
 mod stage;
 pub mod wrapper;
 

@@ -5,9 +5,11 @@
 use aureole_ir as ir;
 use ff::PrimeField;
 use halo2_proofs::dev::MockProver;
-use halo2_proofs::plonk::{self, ConstraintSystem};
+use halo2_proofs::plonk::ConstraintSystem;
 
-use crate::{AnyPlugin, Description, Plugin, Problem, describe, json, record, stage, wrapper};
+use crate::{
+    AnyPlugin, Description, Plugin, Problem, describe, json, record, selectors, stage, wrapper,
+};
 
 /// Copies above which a circuit is recorded only once: a second time would take many seconds, in memory that the
 /// first has fragmented. If its layout changes, its witnesses fail their check.
@@ -154,6 +156,8 @@ fn recorded<P: AnyPlugin>(params: &Params<P>) -> Result<ir::Circuit, Error> {
     } else if circuit.accumulator.is_some() {
         let reason = "only circuits over BN254 can have an accumulator";
         return Err(record::RecordError::Unsupported(reason.to_owned()).into());
+    } else if !P::Plugin::COMBINE_SELECTORS && wrapper::allows_separate_selectors() {
+        selectors::separate(&mut circuit);
     }
     let columns = circuit.constraint_system.instance_columns;
     for input in &circuit.public_inputs {
@@ -211,7 +215,7 @@ pub(crate) fn witness_in_pieces<P: AnyPlugin>(
     let (assigned, _stage) = stage::assign_for_witness(|| assign::<P>(params_json, input_json));
     let assigned = assigned?;
     // Not before there is a circuit: its constructor may choose what `configure` makes.
-    let configured = record::Configured::<P::Field, Circuit<P>>::new()?;
+    let configured = record::Configured::new(&assigned.circuit)?;
     let instance = assigned.instance(configured.instance_columns())?;
     let mut witness = configured
         .assign(&assigned.circuit, &instance)
@@ -235,8 +239,8 @@ pub fn mock<P: AnyPlugin>(params_json: &str, input_json: &str) -> Result<(), Vec
     let instance = assigned
         .instance(recorded.constraint_system.instance_columns)
         .map_err(|error| lines(&error))?;
-    let configure = <Circuit<P> as plonk::Circuit<P::Field>>::configure;
-    let (_, foreign) = wrapper::declared_by(|| configure(&mut ConstraintSystem::default()));
+    let configure = || record::configure(&assigned.circuit, &mut ConstraintSystem::default());
+    let (_, foreign) = wrapper::declared_by(configure);
     if let Some(mock) = foreign.and_then(|foreign| foreign.mock) {
         let element = |value: &P::Field| ir::FieldElement(value.to_repr());
         let columns = instance

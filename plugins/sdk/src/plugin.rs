@@ -121,7 +121,7 @@ pub trait Plugin<F: CircuitField = Fp>: Sized + 'static {
     const EXAMPLES: &'static [&'static str] = &[];
     /// Chooses the key of a circuit over BN254. `false` gives that of halo2-axiom's plain `keygen_vk`, which
     /// snark-verifier-sdk's `gen_pk` calls too. `true` gives that of `keygen_vk_custom(.., true)`, whose proofs can
-    /// be smaller. Circuits over [`Fp`] always combine selectors.
+    /// be smaller. Over [`Fp`] it counts only for the circuits that `aureole-axiom` wraps.
     const COMBINE_SELECTORS: bool = true;
     /// Chooses the transcript of a circuit over BN254. Contracts verify only Keccak, and aggregation circuits only
     /// Poseidon. Circuits over [`Fp`] always use BLAKE2b.

@@ -138,7 +138,7 @@ pub fn circuit_over<F: CircuitField, C: Circuit<F>>(
 ) -> Result<ir::Circuit, RecordError> {
     let mut cs = ConstraintSystem::default();
     let ((config, declared), foreign) =
-        wrapper::declared_by(|| phases::declared_by(|| C::configure(&mut cs)));
+        wrapper::declared_by(|| phases::declared_by(|| configure(circuit, &mut cs)));
     let constraint_system = match foreign {
         Some(wrapper::Foreign { mut system, .. }) => {
             for gate in &mut system.gates {
@@ -204,7 +204,7 @@ pub fn witness_over<F: CircuitField, C: Circuit<F>>(
     recorded: &ir::Circuit,
     instance: &[Vec<F>],
 ) -> Result<ir::Witness, RecordError> {
-    let configured = Configured::<F, C>::new()?;
+    let configured = Configured::new(circuit)?;
     let (found, expected) = (&configured.shape, &recorded.constraint_system);
     same(
         "advice columns",
@@ -256,7 +256,7 @@ pub fn annotations_over<F: CircuitField, C: Circuit<F>>(
     circuit: &C,
 ) -> Result<ir::Annotations, RecordError> {
     let mut cs = ConstraintSystem::default();
-    let config = C::configure(&mut cs);
+    let config = configure(circuit, &mut cs);
     let handles = Handles::new(&debug::parse(&cs)?);
     let mut recorder = Annotations::new(&handles);
     C::FloorPlanner::synthesize(
@@ -276,7 +276,7 @@ pub(crate) fn advice_name<F: CircuitField, C: Circuit<F>>(
     row: u64,
 ) -> Option<String> {
     let mut cs = ConstraintSystem::default();
-    let config = C::configure(&mut cs);
+    let config = configure(circuit, &mut cs);
     let handles = Handles::new(&debug::parse_without_gates(&cs).ok()?);
     let mut recorder = Naming::new(&handles, (column, row));
     let laid_out = C::FloorPlanner::synthesize(
@@ -295,6 +295,23 @@ pub(crate) struct Configured<F: CircuitField, C: Circuit<F>> {
     shape: ir::ConstraintSystem,
     phases: ir::Phases,
     config: C::Config,
+}
+
+/// Configures a circuit as its halo2 does.
+#[cfg(feature = "circuit-params")]
+pub(crate) fn configure<F: CircuitField, C: Circuit<F>>(
+    circuit: &C,
+    cs: &mut ConstraintSystem<F>,
+) -> C::Config {
+    C::configure_with_params(cs, circuit.params())
+}
+
+#[cfg(not(feature = "circuit-params"))]
+pub(crate) fn configure<F: CircuitField, C: Circuit<F>>(
+    _: &C,
+    cs: &mut ConstraintSystem<F>,
+) -> C::Config {
+    C::configure(cs)
 }
 
 /// The error with what only the recorder knows.
@@ -356,10 +373,10 @@ fn same(what: &'static str, found: u32, expected: u32) -> Result<(), RecordError
 // === impl Configured ===
 
 impl<F: CircuitField, C: Circuit<F>> Configured<F, C> {
-    pub(crate) fn new() -> Result<Self, RecordError> {
+    pub(crate) fn new(circuit: &C) -> Result<Self, RecordError> {
         let mut cs = ConstraintSystem::default();
         let (config, phases) =
-            wrapper::without_gates(|| phases::declared_by(|| C::configure(&mut cs)));
+            wrapper::without_gates(|| phases::declared_by(|| configure(circuit, &mut cs)));
         let shape = columns::of(cs).map_err(RecordError::Synthesis)?;
         Ok(Self {
             shape,

@@ -20,6 +20,7 @@ thread_local! {
     static DECLARED: RefCell<Option<Foreign>> = const { RefCell::new(None) };
     static REFUSED: RefCell<Option<String>> = const { RefCell::new(None) };
     static NEEDS_GATES: Cell<bool> = const { Cell::new(true) };
+    static SEPARATE_SELECTORS: Cell<bool> = const { Cell::new(false) };
 }
 
 /// False while a circuit is configured for a witness, which needs only its columns and constants.
@@ -47,6 +48,17 @@ pub fn declare(foreign: Foreign) {
     DECLARED.set(Some(foreign));
 }
 
+/// Declares that the halo2 of the circuit that is being configured can make a key without combining selectors.
+/// [`Plugin::COMBINE_SELECTORS`](crate::Plugin::COMBINE_SELECTORS) then counts over [`Fp`](crate::Fp) too.
+pub fn allow_separate_selectors() {
+    SEPARATE_SELECTORS.set(true);
+}
+
+/// Whether a circuit has declared that since [`declared_by`].
+pub(crate) fn allows_separate_selectors() -> bool {
+    SEPARATE_SELECTORS.get()
+}
+
 /// Says why the circuit that is being laid out cannot be proved, and returns the error for `synthesize`.
 #[must_use]
 pub fn refuse(reason: String) -> halo2_proofs::plonk::Error {
@@ -60,6 +72,7 @@ pub fn refuse(reason: String) -> halo2_proofs::plonk::Error {
 pub(crate) fn declared_by<T>(configure: impl FnOnce() -> T) -> (T, Option<Foreign>) {
     DECLARED.set(None);
     REFUSED.set(None);
+    SEPARATE_SELECTORS.set(false);
     (configure(), DECLARED.take())
 }
 

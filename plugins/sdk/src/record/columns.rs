@@ -62,6 +62,8 @@ fn index<F: Field, C: PartialEq>(column: &C, add: fn(&mut ConstraintSystem<F>) -
 impl<F: Field> Circuit<F> for Probe {
     type Config = ();
     type FloorPlanner = Self;
+    #[cfg(feature = "circuit-params")]
+    type Params = ();
 
     fn without_witnesses(&self) -> Self {
         Self

@@ -11,8 +11,12 @@
 #[cfg(false)]
 mod export;
 #[cfg(false)]
+mod ipa;
+#[cfg(false)]
 mod kzg;
 mod sources;
+#[cfg(false)]
+mod zcash;
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -133,9 +137,11 @@ impl Workspace {
             || resolve_from(&seed).or_else(|_| resolve_from(&seed.without(UNLOCKED_AT_A_CONFLICT)));
         let graph = resolve()?;
         let mut halo2 = verifying_halo2(&graph, package, is_kzg)?;
+        let is_wrapped = halo2.family != Family::Zcash;
+        sources::add_verifier(&folder, is_wrapped, is_kzg)?;
         halo2
             .replacements
-            .extend(with_threads(&graph).filter(|_| is_kzg));
+            .extend(with_threads(&graph).filter(|_| is_wrapped));
         fit::give_halo2(&folder.join(sources::SDK_FOLDER), &halo2)?;
         let differences = differences(&crates, &resolve()?, &folder)?;
 
@@ -256,7 +262,7 @@ fn verifying_halo2(
     let wanted = package.halo2.as_deref().filter(|wanted| *wanted != "auto");
     let reason = match fork::find(graph, direct.collect(), wanted)? {
         None => "the ported crate has no halo2",
-        Some(halo2) if (halo2.family == Family::Zcash) == is_kzg => {
+        Some(halo2) if halo2.family == Family::Zcash && is_kzg => {
             "the ported crate's halo2 verifies proofs over another curve than the plugin's"
         }
         Some(halo2) if halo2.family == Family::Pse && halo2.name.contains("@0.4.") => {

@@ -1,15 +1,10 @@
-//! Takes the place of the SDK's `export.rs` in the native verifier. `halo2_proofs` is the author's there.
+//! Takes the place of the SDK's `export.rs` in the native verifier.
 //!
 //! The program's argument is a folder. It reads `request.json` and writes `answer.json`, because circuits may print.
 #![allow(warnings)]
 
 use std::path::{Path, PathBuf};
 use std::{env, fs, thread};
-
-use halo2_proofs::pasta::{EqAffine, Fp};
-use halo2_proofs::plonk::{Circuit, SingleVerifier, keygen_vk, verify_proof};
-use halo2_proofs::poly::commitment::Params;
-use halo2_proofs::transcript::{Blake2bRead, Challenge255};
 
 use crate::{CircuitField, Plugin};
 
@@ -35,25 +30,6 @@ pub type Verifier<F> = Box<dyn Fn(&[Vec<F>], &[u8]) -> Result<(), String>>;
 /// A circuit whose own halo2 makes its key.
 pub trait Keygen<F> {
     fn verifier(&self, k: u32, setup: &Path, combine_selectors: bool) -> Verifier<F>;
-}
-
-impl<C: Circuit<Fp>> Keygen<Fp> for C {
-    fn verifier(&self, k: u32, _: &Path, _: bool) -> Verifier<Fp> {
-        let params = Params::<EqAffine>::new(k);
-        let key = keygen_vk(&params, self).expect("keygen_vk");
-        Box::new(move |instance, proof| {
-            let columns = Vec::from_iter(instance.iter().map(Vec::as_slice));
-            let mut transcript = Blake2bRead::<_, _, Challenge255<_>>::init(proof);
-            verify_proof(
-                &params,
-                &key,
-                SingleVerifier::new(&params),
-                &[&columns],
-                &mut transcript,
-            )
-            .map_err(|error| format!("{error:?}"))
-        })
-    }
 }
 
 pub fn answer<P: Plugin<F, Circuit: Keygen<F>>, F: CircuitField>() {

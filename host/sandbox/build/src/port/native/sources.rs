@@ -31,7 +31,7 @@ pub(super) fn make_folder(folder: &Path) -> Result<PathBuf, Error> {
         .map_err(|error| failed(folder, "made", error))
 }
 
-/// Copies the plugin's SDK, and adds the verifiers.
+/// Copies the plugin's SDK, with a place for the verifier.
 pub(super) fn copy_sdk(sdk: &Path, folder: &Path) -> Result<(), Error> {
     if !sdk.is_dir() {
         let reason = "the plugin does not have its SDK in the folder .aureole-sdk";
@@ -47,18 +47,27 @@ pub(super) fn copy_sdk(sdk: &Path, folder: &Path) -> Result<(), Error> {
         } else if let Some(text) = files::read(&path)? {
             let text = match &*part.to_string_lossy() {
                 "plugins/sdk/src/export.rs" => include_str!("export.rs").to_owned(),
-                "plugins/sdk/src/lib.rs" => text + "\npub use export::*;\n",
-                "plugins/axiom/src/lib.rs" => text + "\nmod kzg;\n",
+                "plugins/sdk/src/lib.rs" => text + "\nmod verifier;\npub use export::*;\n",
+                "plugins/axiom/src/lib.rs" => text + "\nmod verifier;\n",
                 name if name.ends_with("/Cargo.toml") => native_manifest(&path)?,
                 _ => text,
             };
             files::update(&copy.join(part), &text)?;
         }
     }
-    files::update(
-        &copy.join("plugins/axiom/src/kzg.rs"),
-        include_str!("kzg.rs"),
-    )
+    Ok(())
+}
+
+/// Adds the verifier of the author's halo2 to that copy. Only one fits: Zcash's would take a wrapped circuit too.
+pub(super) fn add_verifier(folder: &Path, is_wrapped: bool, is_kzg: bool) -> Result<(), Error> {
+    let (of_sdk, of_wrapper) = match (is_wrapped, is_kzg) {
+        (false, _) => (include_str!("zcash.rs"), "\n"),
+        (true, false) => ("\n", include_str!("ipa.rs")),
+        (true, true) => ("\n", include_str!("kzg.rs")),
+    };
+    let crates = folder.join(SDK_FOLDER).join("plugins");
+    files::update(&crates.join("sdk/src/verifier.rs"), of_sdk)?;
+    files::update(&crates.join("axiom/src/verifier.rs"), of_wrapper)
 }
 
 fn in_sdk(package: &str) -> PathBuf {
