@@ -3,12 +3,13 @@
 # Then the fork's own verifier judges the plugin's proof. It works in the current folder, with the `aureole` on the PATH.
 #
 #   judge.sh zcash-0.3 zcash-0.4 zakura-2.2 axiom-0.4.4
-#   judge.sh pse-0.3 pse-0.4    # from GitHub, or from the repository in PSE_GIT
+#   judge.sh pse-0.3 pse-0.3-pasta pse-0.4    # from GitHub, or from the repository in PSE_GIT
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 
 judge() (
     version=${1#*-} features='' verifier=ipa circuit=circuit
+    version=${version%-pasta}
     case $1 in
     zcash-*) halo2="version = '$version'" ;;
     zakura-*) halo2="package = 'zakura-halo2-proofs', version = '~$version'" ;;
@@ -28,12 +29,18 @@ judge() (
     mkdir -p "$1/theirs/src"
     cd "$1"
     cp "$here/$circuit.rs" theirs/src/lib.rs
-    cp "$here/$verifier.rs" theirs/src/main.rs
+    if [[ $1 == *-pasta ]]; then
+        # Here only `plugin test` runs the fork's verifier.
+        sed 's/bn256::Fr as F;/pasta::Fp as F;/; s/bn256::Fr;/pasta::Fp as Fr;/' "$here/$circuit.rs" >theirs/src/lib.rs
+    else
+        cp "$here/$verifier.rs" theirs/src/main.rs
+    fi
     cp "$here"/../../{Cargo.lock,rust-toolchain.toml} theirs
     cat >theirs/Cargo.toml <<END
 package = { name = "theirs", version = "1.0.0", edition = "2021" }
 features = { default = [$features], pse = ["dep:rand_chacha"], front = [] }
 profile.dev = { debug = false, incremental = false }
+profile.release.opt-level = 0
 [dependencies]
 halo2_proofs = { $halo2 }
 rand_chacha = { version = "0.3", optional = true }
@@ -42,7 +49,7 @@ END
 
     aureole plugin new port --from theirs --sdk "$here/../.."
     echo '{}' >params.json
-    if [[ $1 == pse-0.3 || $1 == axiom-* ]]; then
+    if [[ $1 == pse-0.3 || $1 == axiom-*[0-9] ]]; then
         export AUREOLE_PARAMS_DIR=$PWD/params
         theirs setup.srs
         ceremony=$(tail -c 128 setup.srs | sha256sum | cut -d' ' -f1)
@@ -61,7 +68,7 @@ END
         echo "$1: proved; this version hashes keys differently, so its verifier is not asked"
     else
         grep -q 'accept each proof' tested
-        theirs
+        [[ $1 == *-pasta ]] || theirs
         echo "$1: its own verifier accepts"
     fi
 )

@@ -7,6 +7,7 @@
 mod author;
 mod base;
 mod beginning;
+mod choices;
 mod digest;
 mod ethereum;
 mod forks;

@@ -60,7 +60,9 @@ pub enum Error {
         found: Vec<String>,
     },
     /// The circuit's halo2 has other traits than the SDK needs.
-    #[error("{halo2} is too old for plugins: move the circuit to version 0.3 or later")]
+    #[error(
+        "{halo2} is too old for plugins: move the circuit to version 0.3 or later of the same fork, and expect a new key"
+    )]
     OldHalo2 {
         /// As `NAME@VERSION`.
         halo2: String,
@@ -204,6 +206,13 @@ pub enum Error {
     Randomness {
         /// The crate.
         name: String,
+    },
+    /// A crate cannot become a plugin.
+    #[error("{reason}")]
+    #[non_exhaustive]
+    NotPortable {
+        /// Why not, and what works.
+        reason: String,
     },
     /// No native build of a ported crate can verify the plugin's proofs.
     #[error("{reason}")]

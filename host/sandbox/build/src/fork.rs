@@ -9,7 +9,7 @@ use serde_json::json;
 
 use crate::error::Error;
 use crate::files::failed;
-use crate::graph::{dependencies, folder, source};
+use crate::graph::{dependencies, folder, has_feature, source};
 
 pub(crate) const CRATES_IO: &str = "registry+https://github.com/rust-lang/crates.io-index";
 
@@ -28,6 +28,9 @@ pub(crate) const FORKS: [&str; 3] = ["halo2_proofs", "zakura-halo2-proofs", "hal
 
 /// The packages into which v0.4.0 of PSE's fork has moved its code.
 const PARTS: [&str; 3] = ["halo2_backend", "halo2_frontend", "halo2_middleware"];
+
+/// What forks call the feature or the module of their lookups with logarithmic derivatives.
+pub(crate) const LOGUP: [&str; 2] = ["mv-lookup", "logup"];
 
 /// Forks of halo2 that share an interface for circuits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,6 +56,11 @@ pub struct Halo2 {
     pub(crate) replacements: Vec<(&'static str, String)>,
     /// The name, version and folder of each package that has its code.
     packages: Vec<(String, String, PathBuf)>,
+    has_params: bool,
+    /// Whether it proves lookups with logarithmic derivatives.
+    pub(crate) has_logup: bool,
+    /// Another halo2 that is as near. The SDK serves both, so only a new port must choose.
+    pub(crate) rival: Option<String>,
 }
 
 impl Halo2 {
@@ -60,6 +68,12 @@ impl Halo2 {
     #[must_use]
     pub fn is_default(&self) -> bool {
         self.replacements.is_empty()
+    }
+
+    /// Whether the SDK needs its feature `circuit-params` for this halo2.
+    #[must_use]
+    pub fn needs_circuit_params(&self) -> bool {
+        self.family == Family::Zcash && self.has_params
     }
 
     /// A warning, unless its sources are those of a known release. A fork can keep upstream's name and version.
@@ -124,6 +138,16 @@ pub(crate) fn find<'a>(
     {
         return Err(Error::WhichHalo2 { found: names });
     }
+    // The circuit may use a farther one that fits.
+    let fits = |halo2| supported_instead(halo2).is_none();
+    if wanted.is_none()
+        && !fits(nearest)
+        && found
+            .iter()
+            .any(|(at, other)| *at != usize::MAX && fits(other))
+    {
+        return Err(Error::WhichHalo2 { found: names });
+    }
     if ["halo2_proofs@0.1.", "halo2_proofs@0.2."]
         .iter()
         .any(|old| nearest.name.starts_with(old))
@@ -137,7 +161,13 @@ pub(crate) fn find<'a>(
         let halo2 = nearest.name.clone();
         return Err(Error::UnsupportedHalo2 { halo2, supported });
     }
-    Ok(Some(nearest.clone()))
+    let rival = found
+        .iter()
+        .find(|(at, other)| at == depth && other.family != nearest.family);
+    Ok(Some(Halo2 {
+        rival: rival.map(|(_, other)| other.name.clone()),
+        ..nearest.clone()
+    }))
 }
 
 /// The versions of a fork that the SDK compiles against, unless this is one of them.
@@ -206,7 +236,18 @@ fn read(metadata: &Metadata, package: &Package, through: &str) -> Option<Halo2> 
             folder(it).to_owned(),
         )
     });
+    // Some forks have only this lookup argument, and others choose it by a feature.
+    let has_logup = LOGUP.into_iter().any(|feature| {
+        let module = format!("src/plonk/{}", feature.replace('-', "_"));
+        match package.features.contains_key(feature) {
+            true => has_feature(metadata, package, feature),
+            false => folder(package).join(module).is_dir(),
+        }
+    });
     Some(Halo2 {
+        has_params: has_feature(metadata, package, "circuit-params"),
+        has_logup,
+        rival: None,
         packages: packages.collect(),
         name: format!("{name}@{version}"),
         family,

@@ -1,5 +1,6 @@
 //! Questions about the packages in the output of `cargo metadata`.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use cargo_metadata::cargo_platform::Platform;
@@ -36,6 +37,26 @@ pub(crate) fn dependencies<'a>(graph: &'a Metadata, id: &str) -> Vec<(&'a str, &
             Some((&*edge.name, package))
         })
         .collect()
+}
+
+/// All packages that a package links, without those that it reaches only through the `skipped` names.
+pub(crate) fn below<'a>(graph: &'a Metadata, id: &str, skipped: &[&str]) -> Vec<&'a Package> {
+    let (mut found, mut seen, mut next) = (Vec::new(), BTreeSet::new(), vec![id]);
+    while let Some(id) = next.pop() {
+        for (_, package) in dependencies(graph, id) {
+            if !skipped.contains(&package.name.as_str()) && seen.insert(&package.id) {
+                found.push(package);
+                next.push(&package.id.repr);
+            }
+        }
+    }
+    found
+}
+
+/// Whether cargo turns on a feature of a package.
+pub(crate) fn has_feature(graph: &Metadata, package: &Package, feature: &str) -> bool {
+    let node = nodes(graph).find(|node| node.id == package.id);
+    node.is_some_and(|node| node.features.iter().any(|it| it.as_str() == feature))
 }
 
 /// A package's source as a lock file writes it. It is empty for a package in a folder.

@@ -14,6 +14,7 @@ mod features;
 mod fetched;
 mod lock;
 mod native;
+mod obstacles;
 mod original;
 mod pins;
 mod settings;

@@ -1,6 +1,7 @@
 //! `aureole plugin new`: creates a plugin crate that compiles, passes its tests and proves without
 //! changes.
 
+mod field;
 mod from;
 mod port;
 
@@ -36,6 +37,8 @@ pub(crate) struct New {
     /// [default: a small example]
     #[arg(long, value_name = "CRATE", value_parser = OriginParser, conflicts_with = "chain")]
     from: Option<Origin>,
+    #[command(flatten)]
+    choices: port::Choices,
 }
 
 /// The crate's files; in them `__name__` is the plugin's name and `__ident__` the library's.
@@ -194,7 +197,12 @@ pub(super) fn run(context: &Context, options: New) -> anyhow::Result<()> {
         sdk,
         chain,
         from,
+        choices,
     } = options;
+    ensure!(
+        matches!(from, Some(Origin::Crate(_))) || choices == port::Choices::default(),
+        "features, --halo2 and --field can be chosen only for your own crate: name it with --from"
+    );
     check_name(&name)?;
     let checkout = sdk.as_deref().map(checkout::find).transpose()?;
     let folder = folder.unwrap_or_else(|| PathBuf::from(&name));
@@ -226,15 +234,12 @@ pub(super) fn run(context: &Context, options: New) -> anyhow::Result<()> {
     let next = match &from {
         Some(Origin::Crate(dependency)) => {
             // A half-made crate would be in the way of the next try.
-            let mut halo2 = port::finish(&folder, &name, dependency)
+            let mut halo2 = port::finish(&folder, &name, dependency, &choices)
                 .inspect_err(|_| drop(fs::remove_dir_all(&folder)));
             if let Some(exclusion) = &exclusion {
                 halo2 = halo2.with_context(|| format!("{name} was not made: {exclusion}"));
             }
-            format!(
-                "it uses {}; edit the numbered places in src/lib.rs",
-                halo2?.name
-            )
+            format!("it uses {}; edit the numbered places in src/lib.rs", halo2?)
         }
         _ => "the circuit is in src/circuit.rs".to_owned(),
     };

@@ -123,6 +123,11 @@ pub(super) fn build(
             prepared.features
         ));
     }
+    if let Err(Error::Failed { .. }) = built
+        && let Ok(Some(warning)) = workspace.warning_of_c(package)
+    {
+        warn(warning);
+    }
     let built = built?;
     let Ok([component]) = <[Component; 1]>::try_from(built) else {
         bail!("cargo did not build {}", package.name);
@@ -157,20 +162,26 @@ fn advice(halo2: &Halo2, fitted: bool) -> Option<&'static str> {
              [package.metadata.aureole]\n  halo2 = \"auto\"\n  system = true"
         }
         Family::Axiom => {
-            "Its circuits need `Plugin<bn254::Fr>`, the wrapper `aureole_axiom::Axiom`, and in Cargo.toml\n  \
-             aureole-axiom = { path = \".aureole-sdk/plugins/axiom\" }"
+            "Its circuits need the wrapper `aureole_axiom::Axiom`, and in Cargo.toml\n  \
+             aureole-axiom = { path = \".aureole-sdk/plugins/axiom\" }\n\
+             Over BN254, implement `Plugin<bn254::Fr>`. Over `pasta::Fp`, add the feature `pasta` to that line"
         }
         _ if !fitted => {
             "To use it, remove the folder .aureole-sdk and add to Cargo.toml\n  \
              [package.metadata.aureole]\n  halo2 = \"auto\""
+        }
+        Family::Zcash if halo2.needs_circuit_params() => {
+            "Its feature `circuit-params` is on, so aureole-sdk and aureole-audit need their feature of that name \
+             in Cargo.toml"
         }
         Family::Zcash => {
             "The SDK uses it too: import `aureole_sdk::halo2_proofs`, and remove any other halo2 from Cargo.toml. \
              If a crate requires a newer rustc, raise `channel` in rust-toolchain.toml"
         }
         Family::Pse => {
-            "Circuits of PSE's fork need `Plugin<bn254::Fr>`, the wrapper `aureole_axiom::Pse`, and in Cargo.toml\n  \
-             aureole-axiom = { path = \".aureole-sdk/plugins/axiom\", features = [\"pse\"] }"
+            "Circuits of PSE's fork need the wrapper `aureole_axiom::Pse`, and in Cargo.toml\n  \
+             aureole-axiom = { path = \".aureole-sdk/plugins/axiom\", features = [\"pse\"] }\n\
+             Over BN254, implement `Plugin<bn254::Fr>`. Over `pasta::Fp`, add the feature `pasta` to that line"
         }
     })
 }

@@ -43,6 +43,7 @@ impl Features {
                 && !unit.features.contains(feature)
                 && !NATIVE_ONLY.contains(&feature.as_str())
                 && !may_differ.contains(&format!("{}/{feature}", unit.name))
+                && !may_differ.iter().any(|entry| entry == "*/*")
         });
         self.insert(unit, wanted)
     }

@@ -8,7 +8,7 @@ use super::lock::Lock;
 use super::original::Original;
 use crate::error::Error;
 use crate::fork::{FORKS, SDK};
-use crate::graph::dependencies;
+use crate::graph::{below, dependencies};
 use crate::workspace::{Package, Workspace};
 
 /// Libraries of gadgets. A plugin that uses one has its circuit elsewhere.
@@ -83,15 +83,7 @@ impl Workspace {
 }
 
 /// The names of all packages that this one links.
-fn names_below<'a>(graph: &'a Metadata, package: &'a cargo_metadata::Package) -> BTreeSet<&'a str> {
-    let (mut names, mut seen, mut next) = (BTreeSet::new(), BTreeSet::new(), vec![package]);
-    while let Some(package) = next.pop() {
-        for (_, dependency) in dependencies(graph, &package.id.repr) {
-            if seen.insert(&dependency.id) {
-                names.insert(dependency.name.as_str());
-                next.push(dependency);
-            }
-        }
-    }
-    names
+fn names_below<'a>(graph: &'a Metadata, package: &cargo_metadata::Package) -> BTreeSet<&'a str> {
+    let linked = below(graph, &package.id.repr, &[]).into_iter();
+    linked.map(|it| it.name.as_str()).collect()
 }

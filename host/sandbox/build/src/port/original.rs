@@ -37,7 +37,7 @@ pub struct Original {
     pub(super) rustflags: Vec<String>,
     members: Vec<String>,
     /// Its package, as `cargo metadata` describes it.
-    package: Package,
+    pub(super) package: Package,
     /// The plugin's toolchain. The crate's own may not be installed.
     sysroot: String,
     /// The plugin's lock file.
@@ -69,6 +69,8 @@ impl Original {
         let sysroot = sysroot.trim().to_owned();
         let manifest = folder.join("Cargo.toml");
         let mut cargo = cargo_in(folder, &sysroot, &[]);
+        // A manifest for nightly cargo is read too, so that `check_manifest` can judge it.
+        cargo.env("RUSTC_BOOTSTRAP", "1");
         let workspace = metadata(
             &mut cargo,
             &["--no-deps", "--manifest-path", &manifest.to_string_lossy()],

@@ -2,7 +2,7 @@
 //!
 //! `cargo metadata` cannot tell this: it adds up the features of tests, build scripts and libraries.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::process::Command;
 
 use crate::cargo::asked;
@@ -96,6 +96,27 @@ impl Tree {
         while let Some(unit) = next.pop() {
             if found.insert(unit) {
                 next.extend(self.0.get(unit).into_iter().flatten());
+            }
+        }
+        found
+    }
+
+    /// For each package that a crate links and whose build script uses one of `tools`: the names on the shortest way
+    /// to it, without the crate's own.
+    pub(super) fn built_with(&self, name: &str, version: &str, tools: &[&str]) -> Vec<Vec<&str>> {
+        let roots = self
+            .0
+            .keys()
+            .filter(|it| it.name == name && it.version == version);
+        let mut next = VecDeque::from_iter(roots.map(|root| (root, Vec::new())));
+        let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
+        while let Some((unit, way)) = next.pop_front() {
+            let below = || self.0.get(unit).into_iter().flatten();
+            for linked in below().filter(|it| !it.is_for_host && seen.insert(*it)) {
+                next.push_back((linked, [&way[..], &[&*linked.name]].concat()));
+            }
+            if below().any(|it| it.is_for_host && tools.contains(&&*it.name)) {
+                found.push(way);
             }
         }
         found
