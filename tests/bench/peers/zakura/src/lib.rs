@@ -4,6 +4,7 @@
 //! circuit of the plugin `merkle`.
 #![allow(
     dead_code,
+    unexpected_cfgs,
     unused_imports,
     reason = "the product uses more of its code"
 )]
