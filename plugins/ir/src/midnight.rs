@@ -21,7 +21,7 @@ pub struct Midnight {
 /// treats it as any other gate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Trash {
-    /// The selector.
+    /// The selector. In the key of a library, it is a fixed column already.
     pub selector: NodeIndex,
     /// The constraints, without the selector.
     pub constraints: Vec<NodeIndex>,
@@ -68,7 +68,7 @@ impl Circuit {
             let Expression::Product(left, right) = *node(constraint.expression)? else {
                 return None;
             };
-            let is_selector = matches!(node(left)?, Expression::Selector(_));
+            let is_selector = matches!(node(left)?, Expression::Selector(_) | Expression::Fixed(_));
             if !is_selector || *selector.get_or_insert(left) != left {
                 return None;
             }
@@ -82,7 +82,7 @@ impl Circuit {
 }
 
 /// Checks the rules that only Midnight's circuits have.
-pub(crate) fn check(circuit: &Circuit) -> Result<(), Refusal> {
+pub(crate) fn check(circuit: &Circuit, is_for_library: bool) -> Result<(), Refusal> {
     let Backend::Midnight(midnight) = circuit.backend else {
         return Ok(());
     };
@@ -94,13 +94,25 @@ pub(crate) fn check(circuit: &Circuit) -> Result<(), Refusal> {
         let detail = "`midnight` needs the field `bls12-381-scalar` and the ceremony `midnight`";
         return refuse(refusal::NAME, "proof system", detail);
     }
-    if circuit.trash().len() != usize::from(midnight.trash_arguments) {
+    let mut trash = circuit.trash();
+    if !is_for_library {
+        trash.retain(|it| {
+            matches!(
+                cs.expressions[it.selector as usize],
+                Expression::Selector(_)
+            )
+        });
+    }
+    if trash.len() != usize::from(midnight.trash_arguments) {
         let detail = "each must be one of the last gates, with one selector as the left factor of all its constraints";
         return refuse(refusal::EXPRESSION, "trash arguments", detail);
     }
     if cs.selectors.contains(&Selector::Simple) {
         let detail = "`midnight` never combines selectors: record them as complex";
         return refuse(refusal::SELECTOR, "selectors", detail);
+    }
+    if is_for_library {
+        return Ok(());
     }
     if cs.instance_columns != 2 || circuit.public_inputs.iter().any(|input| input.column != 1) {
         let detail = "`midnight` needs two, with all public inputs in the second";

@@ -79,7 +79,7 @@ pub struct Shape {
     pub extended_bytes: u64,
 }
 
-/// A circuit that kept every rule. It can be had from [`Circuit::check`] only.
+/// A circuit that kept every rule. It can be had only from [`Circuit::check`] and its sibling for libraries.
 #[derive(Clone, Debug)]
 pub struct CheckedCircuit {
     circuit: Circuit,
@@ -95,12 +95,25 @@ impl Circuit {
     /// # Errors
     /// The first broken rule.
     pub fn check(self, limits: &Limits) -> Result<CheckedCircuit, Refusal> {
+        self.checked(limits, false)
+    }
+
+    /// As [`Circuit::check`], but a circuit of Midnight may have any instance columns, and fixed columns as the
+    /// selectors of its trash arguments. That serves a prover in the caller's own program, which starts from a key.
+    ///
+    /// # Errors
+    /// The first broken rule.
+    pub fn check_for_library(self, limits: &Limits) -> Result<CheckedCircuit, Refusal> {
+        self.checked(limits, true)
+    }
+
+    fn checked(self, limits: &Limits, is_for_library: bool) -> Result<CheckedCircuit, Refusal> {
         let cs = &self.constraint_system;
         columns::counts(cs, limits)?;
         self.phases().check(cs.advice_columns)?;
         names::check(cs, limits)?;
         names::ceremony(&self, limits)?;
-        crate::midnight::check(&self)?;
+        crate::midnight::check(&self, is_for_library)?;
         let rows = rows::check(&self, limits)?;
         columns::queries(&self, &rows, limits)?;
         columns::permutation(cs)?;

@@ -81,3 +81,18 @@ fn a_circuit_that_breaks_a_rule_of_midnight_is_refused() {
         assert_refused(&refused, code, &[word]);
     }
 }
+
+#[test]
+fn only_a_library_takes_other_instance_columns_or_a_fixed_column_as_the_selector_of_trash() {
+    let changes: [fn(&mut Circuit); 2] = [
+        |it| it.constraint_system.instance_columns = 3,
+        |it| it.constraint_system.expressions[0] = Expression::Fixed(0),
+    ];
+    for change in changes {
+        let (mut circuit, limits) = (sample(1), Limits::default());
+        change(&mut circuit);
+        assert!(circuit.clone().check(&limits).is_err());
+        let checked = circuit.check_for_library(&limits).unwrap();
+        assert_eq!(checked.circuit().trash().len(), 1);
+    }
+}

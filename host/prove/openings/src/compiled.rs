@@ -76,26 +76,35 @@ compile!(crate::Shplonk, aureole_kernels::Bn254);
 #[cfg(feature = "midnight")]
 compile!(crate::Midnight, aureole_kernels::Bls12381);
 
-#[cfg(feature = "shplonk")]
-impl crate::Shplonk {
-    /// [`aureole_plonk::BorrowedKey::new`].
-    #[must_use]
-    pub fn borrowed_key<'a>(
-        circuit: &CheckedCircuit,
-        generators: Arc<Generators<aureole_kernels::Bn254>>,
-        polynomials: aureole_plonk::KeyPolynomials<'a, Scalar<Self>>,
-    ) -> Option<aureole_plonk::BorrowedKey<'a, Self>> {
-        aureole_plonk::BorrowedKey::new(circuit, generators, polynomials)
-    }
+#[cfg(any(feature = "shplonk", feature = "midnight"))]
+macro_rules! compile_borrowed {
+    ($scheme:ty, $curve:ty) => {
+        impl $scheme {
+            /// [`aureole_plonk::BorrowedKey::new`].
+            #[must_use]
+            pub fn borrowed_key<'a>(
+                circuit: &CheckedCircuit,
+                generators: Arc<Generators<$curve>>,
+                polynomials: aureole_plonk::KeyPolynomials<'a, Scalar<Self>>,
+            ) -> Option<aureole_plonk::BorrowedKey<'a, Self>> {
+                aureole_plonk::BorrowedKey::new(circuit, generators, polynomials)
+            }
 
-    /// [`aureole_plonk::BorrowedKey::prove_columns`].
-    pub fn prove_borrowed(
-        key: &aureole_plonk::BorrowedKey<'_, Self>,
-        instances: &[Vec<Vec<Scalar<Self>>>],
-        synthesis: Synthesis<'_, Scalar<Self>>,
-        transcript: &mut dyn Transcript<aureole_kernels::Bn254>,
-        randomness: &mut dyn Randomness,
-    ) -> Result<(), Error> {
-        key.prove_columns(instances, synthesis, transcript, randomness)
-    }
+            /// [`aureole_plonk::BorrowedKey::prove_columns`].
+            pub fn prove_borrowed(
+                key: &aureole_plonk::BorrowedKey<'_, Self>,
+                instances: &[Vec<Vec<Scalar<Self>>>],
+                synthesis: Synthesis<'_, Scalar<Self>>,
+                transcript: &mut dyn Transcript<$curve>,
+                randomness: &mut dyn Randomness,
+            ) -> Result<(), Error> {
+                key.prove_columns(instances, synthesis, transcript, randomness)
+            }
+        }
+    };
 }
+
+#[cfg(feature = "shplonk")]
+compile_borrowed!(crate::Shplonk, aureole_kernels::Bn254);
+#[cfg(feature = "midnight")]
+compile_borrowed!(crate::Midnight, aureole_kernels::Bls12381);

@@ -5,7 +5,7 @@
 mod compiled;
 #[cfg(feature = "ipa")]
 mod ipa;
-#[cfg(feature = "shplonk")]
+#[cfg(any(feature = "shplonk", feature = "midnight"))]
 mod keygen;
 #[cfg(any(feature = "shplonk", feature = "midnight"))]
 mod kzg;

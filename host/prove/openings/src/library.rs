@@ -1,8 +1,10 @@
-//! What the libraries for `halo2_proofs` and `halo2-axiom` share: the choice between our prover and stock's.
+//! What the libraries for halo2 and its forks share: the choice between our prover and stock's.
 
 use std::fmt;
 
-use aureole_ir::{Backend, CheckedCircuit, Circuit, ConstraintSystem, Field, Layout, PublicInput};
+use aureole_ir::{
+    Backend, CheckedCircuit, Circuit, ConstraintSystem, Field, Layout, Midnight, PublicInput,
+};
 
 /// The code that makes a proof.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,10 +40,14 @@ pub fn check(
         .gates
         .iter_mut()
         .for_each(|gate| gate.name = "gate".into());
+    let (trash, ceremony) = match backend {
+        Backend::Midnight(it) => (it.trash_arguments, Some(Midnight::CEREMONY.into())),
+        _ => (0, None),
+    };
     // Stock halo2 takes public inputs on any usable row.
     let usable = 2_u32
         .saturating_pow(k)
-        .saturating_sub(constraint_system.blinding_factors() + 1);
+        .saturating_sub(constraint_system.blinding_factors() + u32::from(trash) + 1);
     let public_inputs = (0..constraint_system.instance_columns)
         .map(|column| PublicInput::new(format!("column-{column}"), column, usable))
         .collect();
@@ -53,9 +59,9 @@ pub fn check(
         layout,
         public_inputs,
         accumulator: None,
-        ceremony: None,
+        ceremony,
     };
     circuit
-        .check(&crate::limits::CIRCUIT)
+        .check_for_library(&crate::limits::CIRCUIT)
         .map_err(|refusal| refusal.to_string())
 }

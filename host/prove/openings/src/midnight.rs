@@ -1,4 +1,4 @@
-//! KZG commitments with halo2's multipoint opening, as `midnight-proofs` 0.7 has it.
+//! KZG commitments with halo2's multipoint opening, as `midnight-proofs` 0.7 and 0.8 have it.
 
 use aureole_kernels::{Bls12381, Column, Curve, Field, jobs, powers};
 use aureole_plonk::{Error, PointSet, Prover, Scheme};

@@ -6,7 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use aureole_ir::{CheckedCircuit, Query};
 use aureole_kernels::{Column, Field, jobs};
 
-use crate::{Error, Prover, Scalar, Scheme, key::KeyColumns, scheme::opens_instance, slots::Slots};
+use crate::{
+    Error, Prover, Scalar, Scheme, key::KeyColumns, scheme::committed_instances, slots::Slots,
+};
 
 /// A committed polynomial.
 #[derive(Debug)]
@@ -35,6 +37,11 @@ type List = Vec<(usize, i32)>;
 /// A circuit's queries, each list in the order of its evaluations.
 #[derive(Debug)]
 pub(crate) struct Queries {
+    /// How many of the first instance columns are committed to and opened.
+    pub(crate) committed_instances: usize,
+    /// Whether advice is opened before instances, and smaller sets of points before larger ones.
+    pub(crate) has_order_of_midnight_08: bool,
+    /// Those of all instance columns.
     instance: List,
     advice: List,
     fixed: List,
@@ -94,10 +101,10 @@ impl Queries {
                 (table, 0),
             ]
         };
-        let mut instance = list(slots.instance.start, &system.instance_queries);
-        instance.retain(|(slot, _)| opens_instance::<S>(slot - slots.instance.start));
         Self {
-            instance,
+            committed_instances: committed_instances::<S>(),
+            has_order_of_midnight_08: false,
+            instance: list(slots.instance.start, &system.instance_queries),
             trash: slots.trash.clone().map(|slot| (slot, 0)).collect(),
             advice: list(slots.advice.start, &system.advice_queries),
             fixed: list(slots.fixed.start, &system.fixed_queries)
@@ -122,9 +129,11 @@ impl<'a, S: Scheme> Polynomials<'a, S> {
         let point = |row: usize| x * key.domain.omega().power(row);
         let witnesses = || (0..self.witnesses.len()).map(Owner::Witness);
         let at_x = vec![(0, 0)];
+        let mut instance = queries.instance.clone();
+        instance.retain(|(slot, _)| slot - key.slots.instance.start < queries.committed_instances);
 
         let each_witness = |list| witnesses().map(move |owner| (owner, list));
-        let written = (each_witness(&queries.instance).chain(each_witness(&queries.advice)))
+        let written = (each_witness(&instance).chain(each_witness(&queries.advice)))
             .chain([
                 (Owner::Key, &queries.fixed),
                 (Owner::Mask, &at_x),
@@ -147,13 +156,16 @@ impl<'a, S: Scheme> Polynomials<'a, S> {
         }
 
         // Polynomials, and then sets of points, stand in the order in which they first appear.
-        let of_witness = [
-            &queries.instance,
+        let mut of_witness = [
+            &instance,
             &queries.advice,
             &queries.permutation,
             &queries.lookups,
             &queries.trash,
         ];
+        if queries.has_order_of_midnight_08 {
+            of_witness.swap(0, 1);
+        }
         let opened = (witnesses().flat_map(|owner| of_witness.map(|list| (owner, list)))).chain([
             (Owner::Key, &queries.fixed),
             (Owner::Key, &queries.sigma),
@@ -186,6 +198,9 @@ impl<'a, S: Scheme> Polynomials<'a, S> {
                 set.borrowed.insert(set.polynomials.len(), *coefficients);
             }
             set.polynomials.push(self.get(owner, slot));
+        }
+        if queries.has_order_of_midnight_08 {
+            sets.sort_by_key(|set| set.points.len());
         }
         S::open(prover, &sets)
     }

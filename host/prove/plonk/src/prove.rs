@@ -25,7 +25,6 @@ use crate::{
     lookup,
     openings::Polynomials,
     quotient,
-    scheme::opens_instance,
 };
 
 /// Gets the challenges that were drawn after the first phase, and returns the columns of the second for each witness.
@@ -174,26 +173,29 @@ impl<S: Scheme> Rounds<'_, S> {
     /// Hashes the instance columns. They are public, so they get no random rows. Advice is empty until its phase.
     fn take_instances(&mut self, instances: &[Vec<Vec<Scalar<S>>>]) -> Result<(), Error> {
         let (one, transcript) = (Scalar::<S>::ONE, &mut self.prover.transcript);
+        let committed = self.key.queries.committed_instances;
         for instance in instances {
             let empty = |_| (Column::zeros(self.key.arithmetic(), 0), one);
             let mut columns: Columns<_> = self.key.slots.advice.clone().map(empty).collect();
             for (index, values) in instance.iter().enumerate() {
                 let column =
                     Column::from_elements(self.key.arithmetic(), self.key.domain.rows(), values);
-                if opens_instance::<S>(index) {
+                if index < committed {
                     let commitment = self.prover.committer.values(&column, one);
                     transcript.common_point(commitment.affine().unwrap_or_default())?;
-                } else {
-                    if S::MIDNIGHT_ROUNDS {
-                        transcript.common_scalar((values.len() as u64).into())?;
-                    }
-                    values
-                        .iter()
-                        .try_for_each(|value| transcript.common_scalar(*value))?;
                 }
                 columns.push((column, one));
             }
             self.witnesses.push(columns);
+        }
+        // Midnight's verifier hashes the commitments of all witnesses before any value.
+        for values in instances.iter().flat_map(|it| it.iter().skip(committed)) {
+            if S::MIDNIGHT_ROUNDS {
+                transcript.common_scalar((values.len() as u64).into())?;
+            }
+            values
+                .iter()
+                .try_for_each(|value| transcript.common_scalar(*value))?;
         }
         Ok(())
     }

@@ -118,9 +118,12 @@ impl Randomness for OsRandomness {
     }
 }
 
-/// Whether an instance column is committed to and opened.
-pub(crate) fn opens_instance<S: Scheme>(column: usize) -> bool {
-    S::OPENS_INSTANCE || (S::MIDNIGHT_ROUNDS && column == 0)
+/// How many of the first instance columns are committed to and opened.
+pub(crate) fn committed_instances<S: Scheme>() -> usize {
+    match S::OPENS_INSTANCE {
+        true => usize::MAX,
+        false => S::MIDNIGHT_ROUNDS.into(),
+    }
 }
 
 /// Uniform field elements, of 64 bytes each.

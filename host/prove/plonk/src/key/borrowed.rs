@@ -20,6 +20,7 @@ pub struct BorrowedKey<'a, S: Scheme> {
     /// Its columns for the borrowed polynomials are empty.
     key: ProvingKey<S>,
     polynomials: KeyPolynomials<'a, Scalar<S>>,
+    checks_lookups: bool,
 }
 
 /// The polynomials of either kind of key, as a proof reads them.
@@ -52,13 +53,28 @@ impl<'a, S: Scheme> BorrowedKey<'a, S> {
         key.values = vec![Column::zeros(key.arithmetic(), 0); polynomials.len()];
         key.coefficients = key.values.clone();
         key.complete(Vec::new());
-        Some(Self { key, polynomials })
+        Some(Self {
+            key,
+            polynomials,
+            checks_lookups: false,
+        })
+    }
+
+    /// The key for one call of `midnight-proofs`, whose caller chooses how many of the first instance columns are
+    /// committed to. Release 0.8 opens the polynomials in another order than 0.7. In both, an input that is not in its
+    /// table ends the proof.
+    #[must_use]
+    pub fn for_midnight(mut self, committed_instances: usize, is_release_08: bool) -> Self {
+        self.key.queries.committed_instances = committed_instances;
+        self.key.queries.has_order_of_midnight_08 = is_release_08;
+        self.checks_lookups = true;
+        self
     }
 
     /// As [`ProvingKey::prove_columns`]. But as in halo2-axiom, an input that is not in its table gives an invalid proof.
     ///
     /// # Errors
-    /// The same, without [`Error::Lookup`].
+    /// The same, with [`Error::Lookup`] only [for Midnight](Self::for_midnight).
     pub fn prove_columns(
         &self,
         instances: &[Vec<Vec<Scalar<S>>>],
@@ -69,7 +85,7 @@ impl<'a, S: Scheme> BorrowedKey<'a, S> {
         let columns = KeyColumns {
             key: &self.key,
             borrowed: self.polynomials,
-            checks_lookups: false,
+            checks_lookups: self.checks_lookups,
         };
         columns.prove(instances, synthesis, transcript, randomness)
     }
