@@ -3,7 +3,7 @@
 use std::{env, fmt::Write as _, fs, io, path::Path};
 
 /// Each source's name in the command, and its path from this folder.
-const SOURCES: [(&str, &str); 12] = [
+const SOURCES: [(&str, &str); 14] = [
     ("ir/src", "../../../plugins/ir/src"),
     ("kernels/build.rs", "../kernels/build.rs"),
     ("kernels/src", "../kernels/src"),
@@ -13,6 +13,8 @@ const SOURCES: [(&str, &str); 12] = [
     ("halo2_gadgets", "hooks"),
     ("halo2-axiom", "../halo2-axiom/src"),
     ("halo2-base", "halo2-base"),
+    ("midnight-proofs", "midnight-proofs"),
+    ("midnight-proofs/system.rs", "../midnight/src/system.rs"),
     ("edits", "edits"),
     ("licences/LICENSE-APACHE", "../../../LICENSE-APACHE"),
     ("licences/LICENSE-MIT", "../../../LICENSE-MIT"),

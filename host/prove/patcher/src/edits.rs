@@ -15,11 +15,17 @@ use toml_edit::{DocumentMut, Item, Table};
 use crate::files::{self, Files};
 
 /// The crates that the command patches.
-pub(crate) const CRATES: [&str; 4] = ["halo2_proofs", "halo2_gadgets", "halo2-axiom", "halo2-base"];
+pub(crate) const CRATES: [&str; 5] = [
+    "halo2_proofs",
+    "halo2_gadgets",
+    "halo2-axiom",
+    "halo2-base",
+    "midnight-proofs",
+];
 
 /// Whether one of these crates gets our prover. The others only make their circuits faster.
 pub(crate) fn has_prover(name: &str) -> bool {
-    matches!(name, "halo2_proofs" | "halo2-axiom")
+    matches!(name, "halo2_proofs" | "halo2-axiom" | "midnight-proofs")
 }
 
 pub(crate) struct Edits(DocumentMut);

@@ -34,8 +34,8 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 const FOLDER: &str = "aureole-patch";
 
 const USAGE: &str = "\
-Puts Aureole's prover into the halo2_proofs, halo2_gadgets or halo2-axiom of the workspace that you run it in.
-It also speeds up halo2-base.
+Puts Aureole's prover into the halo2_proofs, halo2_gadgets, halo2-axiom or midnight-proofs of the workspace that
+you run it in. It also speeds up halo2-base.
 
 Usage:
   aureole-patch [OPTIONS]        patch the workspace, or update its patch

@@ -185,12 +185,26 @@ pub(crate) fn ours(graph: &Graph, halo2: &Json, at: &Path, has_assembly: bool) -
         fields.insert("default-features", false.into());
         anyhow::Ok(fields)
     };
-    let mut pasta = theirs("pasta_curves")?;
+    let mut pasta = match name {
+        // The kernels need this crate, and Midnight lacks it. Release 0.5 has Midnight's `ff` and `group`.
+        "midnight-proofs" => {
+            let mut fields = InlineTable::from_iter([("version", "0.5")]);
+            fields.insert("default-features", false.into());
+            fields
+        }
+        _ => theirs("pasta_curves")?,
+    };
     let mut kernels = format!("rayon = \"1.5\"\npasta_curves = {pasta}\n");
     let (field, scheme) = match name {
         "halo2-axiom" => {
             kernels += &format!("halo2curves-axiom = {}\n", theirs("halo2curves-axiom")?);
             ("bn254", "shplonk")
+        }
+        "midnight-proofs" => {
+            let (curves, mut ff) = (theirs("midnight-curves")?, theirs("ff")?);
+            ff.insert("package", "ff".into());
+            kernels += &format!("midnight-curves = {curves}\nff_013 = {ff}\n");
+            ("bls12-381", "midnight")
         }
         _ => ("pasta", "ipa"),
     };

@@ -128,7 +128,7 @@ impl Record {
         for [name, version, source, checksum, digest, folder] in rows(&file, "crate", ORIGIN) {
             let folder = or(folder, format!("{name}-{version}"));
             ensure!(
-                folder.starts_with("halo2") && !folder.contains(['/', '\\']),
+                CRATES.iter().any(|it| folder.starts_with(it)) && !folder.contains(['/', '\\']),
                 damaged()
             );
             record.crates.push(Origin {

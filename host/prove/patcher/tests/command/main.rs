@@ -4,6 +4,7 @@
 mod axiom;
 mod base;
 mod builds;
+mod midnight;
 mod origins;
 mod proofs;
 mod released;
