@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Judges the libraries and patches by the unchanged code of others. README.md describes each step.
 #
-#   tests/library/judge.sh FOLDER small|bench|wallet|wasm|suites|packages|processors
+#   tests/library/judge.sh FOLDER small|bench|wallet|wasm|mithril|suites|packages|processors
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 mkdir -p "${1:?name a folder to build in, and then a step}"
@@ -167,6 +167,15 @@ step_wasm() {
     . "$root/tests/library/wallet.sh"
     build_modules
     time_modules
+}
+
+step_mithril() {
+    # shellcheck source=tests/library/mithril.sh
+    . "$root/tests/library/mithril.sh"
+    build_mithril
+    time_mithril 13 5
+    for k in 16 18; do time_mithril $k 1; done
+    mithril_table 13 16 18
 }
 
 step_suites() {

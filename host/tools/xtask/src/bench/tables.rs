@@ -29,6 +29,8 @@ pub(super) enum Table {
     Library,
     /// Time of `orchard` in WebAssembly with the patch, compared with the same crate without it
     Wasm,
+    /// Time and memory of `mithril-stm` with the patch, compared with the same crate without it; needs 8 GiB
+    Mithril,
     /// Time and memory of Midnight's circuits through a node, compared with Midnight's prover
     Midnight {
         /// Warm requests for each circuit on each side
@@ -59,7 +61,7 @@ pub(super) enum Table {
 
 impl Table {
     /// `midnight` comes before `browser`, which uses its keys.
-    pub(super) fn all() -> [Self; 9] {
+    pub(super) fn all() -> [Self; 10] {
         let midnight = Self::Midnight {
             rounds: MIDNIGHT_ROUNDS,
             circuits: Vec::new(),
@@ -69,6 +71,7 @@ impl Table {
             Self::Wallet,
             Self::Library,
             Self::Wasm,
+            Self::Mithril,
             midnight,
             Self::Browser,
             Self::Verify {
@@ -106,6 +109,7 @@ impl Table {
             Self::Wallet => ("wallet", provers::PAGE, targets::WALLET),
             Self::Library => ("library", provers::PAGE, targets::LIBRARY),
             Self::Wasm => ("wasm", provers::PAGE, targets::WASM),
+            Self::Mithril => ("mithril", "docs/library.md", targets::MITHRIL),
             Self::Midnight { .. } => ("midnight", "docs/midnight.md", targets::MIDNIGHT),
             Self::Browser => ("browser", provers::PAGE, targets::BROWSER),
             Self::Verify { .. } => ("verify", "docs/verifying-on-a-node.md", targets::VERIFY),
@@ -135,6 +139,7 @@ impl Table {
             Self::Wallet => judge("wallet"),
             Self::Library => judge("bench"),
             Self::Wasm => judge("wasm"),
+            Self::Mithril => judge("mithril"),
             Self::Midnight { rounds, circuits } => {
                 super::build(workspace)?;
                 let arguments = ["midnight", &rounds.to_string()];

@@ -107,6 +107,30 @@ pub(super) const WASM: &[Promise] = &[promise(
     Target::AtMost(0.15),
 )];
 
+pub(super) const MITHRIL: &[Promise] = &[
+    promise(
+        "mithril",
+        "/proof",
+        "patched / unpatched `mithril-stm`: processor time of a proof; the highest of three sizes (aim: 0.3)",
+        Way::After,
+        Target::AtMost(0.5),
+    ),
+    promise(
+        "mithril",
+        "/read",
+        "the same for reading a proving key (aim: 0.1)",
+        Way::After,
+        Target::AtMost(0.3),
+    ),
+    promise(
+        "mithril",
+        "/peak",
+        "peak memory at k = 18, with one copy of the key (aim: 0.35)",
+        Way::After,
+        Target::AtMost(0.6),
+    ),
+];
+
 pub(super) const MIDNIGHT: &[Promise] = &[
     promise(
         "midnight",
