@@ -15,7 +15,9 @@
 //!   says on which side the path's node is at height `i` (1: right).
 
 use ff::{Field, PrimeField};
-use halo2_gadgets::poseidon::primitives::{self as poseidon, ConstantLength, Mds, P128Pow5T3, Spec};
+use halo2_gadgets::poseidon::primitives::{
+    self as poseidon, ConstantLength, Mds, P128Pow5T3, Spec,
+};
 use pasta_curves::Fp;
 
 use crate::limits::{DEPTH_MAX, LEAVES_MAX};

@@ -143,7 +143,7 @@ fn totals(accounts: &Accounts, date: Option<&str>, roots: &[String]) -> Value {
     totals
 }
 
-/// The time of one core and the bytes for all proofs, from the measurements in `docs/liabilities.md`.
+/// The time of one core and the bytes for all proofs. The times are from a development build on an EPYC at 2.45 GHz.
 fn estimate(accounts: &Accounts) -> (Duration, u64) {
     let files = accounts.customers.len() as u64;
     let balances: u64 = accounts

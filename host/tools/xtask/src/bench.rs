@@ -41,7 +41,7 @@ pub(crate) struct Options {
 enum Verb {
     /// Write the platform's page, the prover's summary and the targets from the newest results on this machine
     Page,
-    /// Time and memory of one proof, compared with Zakura and stock halo2; writes `docs/benchmarks.md`
+    /// Time and memory of one proof, compared with Zakura and upstream halo2; writes `docs/benchmarks.md`
     Prove {
         /// Measure only these circuits, and write no page
         cases: Vec<String>,
@@ -54,7 +54,7 @@ enum Verb {
 
 #[derive(Clone, Debug, Subcommand)]
 enum Bench {
-    /// Time from submission to proof with three coordinators, compared with stock `create_proof`
+    /// Time from submission to proof with three coordinators, compared with upstream `create_proof`
     Overhead {
         /// Proofs of each size on each side
         #[arg(long, default_value_t = 15)]
@@ -79,7 +79,7 @@ enum Bench {
         #[arg(long, default_value_t = 5)]
         rounds: u32,
     },
-    /// Time until a new node has the keys of a large circuit over Pasta, compared with stock halo2
+    /// Time until a new node has the keys of a large circuit over Pasta, compared with upstream halo2
     Keys {
         /// The circuit has 2^k rows
         #[arg(long, default_value_t = 20)]
@@ -91,7 +91,7 @@ enum Bench {
         #[arg(long, default_value_t = 5)]
         rounds: u32,
     },
-    /// Peak memory of a proving worker, compared with a process of stock halo2
+    /// Peak memory of a proving worker, compared with a process of upstream halo2
     Memory {
         /// Proofs on each side
         #[arg(long, default_value_t = 3)]

@@ -18,7 +18,7 @@ pub(super) const SUMMARY: &str = "\n## Summary\n";
 const PROVERS: [(&str, &str, &str); 3] = [
     ("Aureole", "Aureole", "#2563a8"),
     ("Zakura", "Zakura", "#d98a2b"),
-    ("Stock", "stock halo2", "#9aa0a6"),
+    ("Stock", "upstream halo2", "#9aa0a6"),
 ];
 
 /// The median of some times, and how far the farthest is from it, as a share.
@@ -136,7 +136,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
         )
     };
     let all_cores = table(
-        "k | advice columns | lookups | Aureole, s | Zakura, s | stock, s | Aureole / fastest peer | Aureole, MiB | Zakura, MiB | stock, MiB",
+        "k | advice columns | lookups | Aureole, s | Zakura, s | upstream, s | Aureole / fastest peer | Aureole, MiB | Zakura, MiB | upstream, MiB",
         &|row| {
             format!(
                 "{} | {} | {} | {} | {}",
@@ -149,7 +149,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
         },
     );
     let one_thread = table(
-        "Aureole, s | Zakura, s | stock, s | Aureole / fastest peer | without AVX2 / Zakura",
+        "Aureole, s | Zakura, s | upstream, s | Aureole / fastest peer | without AVX2 / Zakura",
         &|row| {
             let [scalar, zakura] = ["Scalar", "Zakura"].map(|side| alone(row, side));
             format!(
@@ -160,12 +160,12 @@ fn page(line: &Value, rows: &[Value]) -> String {
         },
     );
     let keys = table(
-        "Aureole, s | Zakura, s | stock, s | Aureole / fastest peer",
+        "Aureole, s | Zakura, s | upstream, s | Aureole / fastest peer",
         &|row| over_peers(row, "key_s"),
     );
     let number = |value: &Value| value.as_f64().map(rounded).unwrap_or_default();
     let first = table(
-        "Aureole, s | Aureole, MiB | Zakura, MiB | stock, MiB | Aureole / leanest peer",
+        "Aureole, s | Aureole, MiB | Zakura, MiB | upstream, MiB | Aureole / leanest peer",
         &|row| {
             format!(
                 "{} | {}",
@@ -224,8 +224,8 @@ fn page(line: &Value, rows: &[Value]) -> String {
          {} Our arithmetic was {}.\n\n{all_cores}\n\
          ![Seconds for one proof of each circuit, by prover](benchmarks.svg)\n\n\
          - **Zakura** is `zakura-halo2-proofs` 2.2.0 with assembly and its precomputed tables. It has no KZG.\n\
-         - **Stock** is upstream halo2: `halo2_proofs` 0.4.2 or, for KZG, `halo2-axiom` 0.5.3, both with assembly.\n\
-         - All provers get the same recorded witness, and take turns, each in its own process. Stock halo2 verifies their proofs.\n\
+         - **Upstream** is `halo2_proofs` 0.4.2 or, for KZG, `halo2-axiom` 0.5.3, both with assembly.\n\
+         - All provers get the same recorded witness, and take turns, each in its own process. Upstream halo2 verifies their proofs.\n\
          - A time is the median of several runs, and ± says how far the farthest run is from it. A time without ± is one run. The speed-ups, the summary and the ratio without AVX2 compare the fastest runs. Memory is the process's peak, with precomputed tables.\n\
          - Our time includes making the proof's random polynomials. On a server, an idle worker makes them in advance.\n\n\
          `cargo xtask bench prove` measures all of this and writes this page. [The method](bench-methods.md#prove) describes the circuits.\n\

@@ -50,9 +50,9 @@ pub(super) enum Table {
     },
     /// Time of large witnesses in the sandbox, compared with native code and with AUREOLE_RELEASED_CHECKOUT
     Sandbox,
-    /// A first and a warm task of a large circuit, compared with stock halo2 and with AUREOLE_RELEASED_CHECKOUT
+    /// A first and a warm task of a large circuit, compared with upstream halo2 and with AUREOLE_RELEASED_CHECKOUT
     Task,
-    /// Time and memory of large circuits through a node, compared with stock halo2; needs 16 GiB
+    /// Time and memory of large circuits through a node, compared with upstream halo2; needs 16 GiB
     Large {
         /// Measure only these rows of tests/bench/large/README.md, and write no page
         rows: Vec<String>,

@@ -111,7 +111,7 @@ pub(crate) const LEAD: &[Promise] = &[
     promise(
         "keys",
         "/ratio",
-        "parameters and keys at k = 20 over Pasta on a new node / stock",
+        "parameters and keys at k = 20 over Pasta on a new node / upstream",
         Way::After,
         Target::AtMost(1.0),
     ),
@@ -122,14 +122,14 @@ pub(crate) const PROMISES: &[Promise] = &[
     promise(
         "overhead",
         "/ratio",
-        "median time from submission to proof / stock `create_proof`, `workload` at k = 13",
+        "median time from submission to proof / upstream `create_proof`, `workload` at k = 13",
         Way::Turns,
         Target::AtMost(1.03),
     ),
     promise(
         "overhead",
         "/ratio_p99",
-        "99th percentile of that time / that of stock (the slowest proof, with fewer than 100)",
+        "99th percentile of that time / that of upstream (the slowest proof, with fewer than 100)",
         Way::Turns,
         Target::AtMost(1.10),
     ),
@@ -206,14 +206,14 @@ pub(crate) const PROMISES: &[Promise] = &[
     promise(
         "memory",
         "/ratio",
-        "peak memory of a worker's prover / a process of stock halo2, k = 14",
+        "peak memory of a worker's prover / a process of upstream halo2, k = 14",
         Way::After,
         Target::AtMost(1.1),
     ),
     promise(
         "memory",
         "/worker_ratio",
-        "sum of the peaks of all processes of a worker / a process of stock halo2",
+        "sum of the peaks of all processes of a worker / a process of upstream halo2",
         Way::After,
         Target::AtMost(1.1),
     ),
@@ -332,7 +332,7 @@ pub(crate) const PROMISES: &[Promise] = &[
     promise(
         "scale",
         "/stock_ratio",
-        "proofs per second with two processes of stock halo2 / with one: what the machine allows",
+        "proofs per second with two processes of upstream halo2 / with one: what the machine allows",
         Way::Turns,
         Target::Stated,
     ),
