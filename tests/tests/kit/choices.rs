@@ -29,7 +29,7 @@ fn features_bring_a_halo2_and_the_author_names_one_of_two() -> anyhow::Result<()
     )?;
     for (flags, code, text) in [
         ("--no-default-features", 1, "with --features"),
-        ("--features halo2-axiom", 1, "with --halo2"),
+        ("--features halo2-axiom", 0, "with --halo2"),
         (
             "--features halo2-axiom --halo2 halo2-axiom@0.5",
             0,

@@ -59,8 +59,7 @@ pub struct Halo2 {
     has_params: bool,
     /// Whether it proves lookups with logarithmic derivatives.
     pub(crate) has_logup: bool,
-    /// Another halo2 that is as near. The SDK serves both, so only a new port must choose.
-    pub(crate) rival: Option<String>,
+    rival: Option<String>,
 }
 
 impl Halo2 {
@@ -68,6 +67,12 @@ impl Halo2 {
     #[must_use]
     pub fn is_default(&self) -> bool {
         self.replacements.is_empty()
+    }
+
+    /// Another halo2 that is as near. The SDK serves both, so only a new port must choose.
+    #[must_use]
+    pub fn rival(&self) -> Option<&str> {
+        self.rival.as_deref()
     }
 
     /// Whether the SDK needs its feature `circuit-params` for this halo2.

@@ -51,11 +51,6 @@ impl Workspace {
         let wanted = package.halo2.as_deref().filter(|wanted| *wanted != "auto");
         let found = fork::find(&graph, direct.clone(), wanted)?;
         let halo2 = portable(&graph, &package.id, found)?;
-        if let Some(rival) = halo2.rival {
-            return Err(Error::WhichHalo2 {
-                found: vec![halo2.name, rival],
-            });
-        }
         let ported = direct.iter().find(|(name, _)| *name == halo2.through);
         let folder = ported.map_or(&*package.folder, |(_, it)| graph::folder(it));
         Ok((halo2, folder.to_owned()))

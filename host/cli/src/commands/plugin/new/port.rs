@@ -158,6 +158,11 @@ pub(super) fn finish(
             )?;
         }
     }
+    if let Some(rival) = halo2.rival() {
+        print::remark(format_args!(
+            "warning: the crate also has {rival}. If the circuit uses that, begin again with --halo2 {rival}"
+        ));
+    }
     if let Some(differences) = &draft.differences {
         print::remark(format_args!("warning: {differences}"));
     }
