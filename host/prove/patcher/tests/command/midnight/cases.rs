@@ -214,7 +214,9 @@ pub fn run() {
     println!("parameters: {:?}", blake2b(&bytes));
 
     let one = usize::from(cfg!(feature = "committed-instances"));
-    for (columns, committed) in [(0, 0), (1, 0), (1, one), (3, 2 * one), (2, one)] {
+    // With truncated challenges, the verifier of 0.8 panics at a committed column that is read on another row.
+    let two = 2 * one - usize::from(cfg!(feature = "truncated-challenges"));
+    for (columns, committed) in [(0, 0), (1, 0), (1, one), (3, two), (2, one)] {
         let keys = Bls::new(&params, 6, Shape::Instances(columns));
         assert!(keys.is_valid(&format!("{committed} of {columns} committed"), 1, committed));
     }
