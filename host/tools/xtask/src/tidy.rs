@@ -65,6 +65,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/tools/features", &[]),
     ("host/cluster/ledger", &["receipts"]),
     ("host/verify/receipts", &[]),
+    ("host/allocator", &[]),
     ("host/json", &[]),
     ("host/api", &["json"]),
     ("host/sandbox/runtime", &["ir", "lower"]),
