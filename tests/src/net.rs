@@ -349,7 +349,7 @@ fn enter(namespace: &str) -> anyhow::Result<()> {
 
 #[cfg(not(target_os = "linux"))]
 fn enter(_namespace: &str) -> anyhow::Result<()> {
-    able()
+    Err(aureole_servers::Need::Namespaces.missing())
 }
 
 fn run(arguments: &[&str]) -> anyhow::Result<()> {

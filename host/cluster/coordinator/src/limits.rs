@@ -196,6 +196,7 @@ pub(crate) const MEMBERS_MAX: usize = 9;
 pub(crate) const RAFT_THREADS: usize = 1;
 
 /// Priority of Raft's threads, where the system permits one above normal. Provers have 10.
+#[cfg(target_os = "linux")]
 pub(crate) const RAFT_NICE: i32 = -10;
 
 /// How often Raft's thread yields to readers of the state before it applies an entry on another

@@ -174,9 +174,9 @@ pub(super) fn unread(digest: &Digest, path: &Path) -> impl FnOnce(io::Error) -> 
     let (digest, path) = (*digest, path.to_owned());
     move |source| match Errno::from_io_error(&source) {
         // What a medium says of itself, and what file systems say whose checksums do not fit.
-        Some(Errno::IO | Errno::BADMSG | Errno::UCLEAN) => {
-            DepotError::Unreadable { digest, source }
-        }
+        Some(Errno::IO | Errno::BADMSG) => DepotError::Unreadable { digest, source },
+        #[cfg(target_os = "linux")]
+        Some(Errno::UCLEAN) => DepotError::Unreadable { digest, source },
         _ => failed("read", &path)(source),
     }
 }
