@@ -7,7 +7,7 @@ use anyhow::{Result, bail, ensure};
 use crate::{
     VERSION,
     cargo::text,
-    edits::{CRATES, Edits},
+    edits::{CRATES, Edits, is_optional},
     files,
     origin::Patched,
     plan::Plan,
@@ -37,11 +37,11 @@ impl Findings {
             }
             let meant = project.halo2s(workspace);
             for [name, version, _] in workspace.lock.packages() {
-                let is_meant = match &name[..] {
-                    "halo2-base" => meant
+                let is_meant = match is_optional(&name) {
+                    true => meant
                         .iter()
                         .any(|it| it["name"] == name && it["version"] == version),
-                    _ => project.record.is_meant(&name, &version),
+                    false => project.record.is_meant(&name, &version),
                 };
                 if CRATES.contains(&&name[..]) && !is_meant {
                     findings

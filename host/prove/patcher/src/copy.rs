@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 
 use crate::{
     cargo::{folder_of, list, text},
-    edits::Edits,
+    edits::{Edits, is_optional},
     files::{self, Files},
     manifests,
     project::{Project, Workspace},
@@ -26,11 +26,11 @@ pub(crate) fn is_released(origin: &Origin, sources: &Files) -> bool {
     Sources::of(&origin.name, &origin.version, sources) == Sources::Released
 }
 
-/// Whether this is a halo2-base that our edits do not fit. It stays as it is, and its halo2 still gets our prover.
-pub(crate) fn is_other_base(workspace: &Workspace, package: &Json) -> bool {
+/// Whether this is an optional crate that our edits do not fit. It stays as it is, and its halo2 still gets our prover.
+pub(crate) fn is_skipped(workspace: &Workspace, package: &Json) -> bool {
     let (name, version) = (text(package, "name"), text(package, "version"));
     let features = workspace.graph.resolution(package, "features");
-    name == "halo2-base"
+    is_optional(name)
         && (package["source"].is_null()
             || OTHER_BACKENDS
                 .iter()

@@ -15,17 +15,23 @@ use toml_edit::{DocumentMut, Item, Table};
 use crate::files::{self, Files};
 
 /// The crates that the command patches.
-pub(crate) const CRATES: [&str; 5] = [
+pub(crate) const CRATES: [&str; 6] = [
     "halo2_proofs",
     "halo2_gadgets",
     "halo2-axiom",
     "halo2-base",
     "midnight-proofs",
+    "midnight-circuits",
 ];
 
 /// Whether one of these crates gets our prover. The others only make their circuits faster.
 pub(crate) fn has_prover(name: &str) -> bool {
     matches!(name, "halo2_proofs" | "halo2-axiom" | "midnight-proofs")
+}
+
+/// Whether the command takes only the known releases of this crate, and leaves any other as it is without an error.
+pub(crate) fn is_optional(name: &str) -> bool {
+    matches!(name, "halo2-base" | "midnight-circuits")
 }
 
 pub(crate) struct Edits(DocumentMut);

@@ -35,7 +35,7 @@ const FOLDER: &str = "aureole-patch";
 
 const USAGE: &str = "\
 Puts Aureole's prover into the halo2_proofs, halo2_gadgets, halo2-axiom or midnight-proofs of the workspace that
-you run it in. It also speeds up halo2-base.
+you run it in. It also speeds up halo2-base and midnight-circuits.
 
 Usage:
   aureole-patch [OPTIONS]        patch the workspace, or update its patch

@@ -148,8 +148,8 @@ impl<'a> Plan<'a> {
             let hidden = format!("original/{name}{}", copy::HIDDEN);
             own.extend(sources.insert(name, new).map(|old| (hidden, old)));
         }
+        files::add(&mut own, "hooks", hooks(&origin.name, &sources));
         files::add(&mut own, "upstream", sources);
-        files::add(&mut own, "hooks", hooks(&origin.name));
         if has_prover {
             for part in manifests::OURS {
                 files::add(&mut own, part, files::carried(part));
@@ -210,21 +210,34 @@ fn takes_assembly(workspace: &Workspace, halo2: &Json) -> bool {
         && !workspace.manifest.has_first_resolver()
 }
 
-/// The built-in points become Rust, because some builds keep only a repository's Rust and TOML files.
-fn hooks(name: &str) -> Files {
+/// Binary files become Rust, because some builds keep only a repository's Rust and TOML files.
+fn hooks(name: &str, sources: &Files) -> Files {
     let mut hooks = files::carried(name);
     if let (Some(points), Some(code)) = (hooks.remove("k11.points"), hooks.get_mut("points.rs")) {
         *code = String::from_utf8_lossy(code)
             .replace(r#"include_bytes!("k11.points")"#, r#"include!("k11.rs")"#)
             .into();
-        let mut literal = String::from("// The bytes of `POINTS_11` in points.rs.\nb\"");
-        for (index, byte) in points.iter().enumerate() {
-            let start = if index % 256 == 0 { "\\\n" } else { "" };
-            let _ = write!(literal, "{start}\\x{byte:02x}");
+        hooks.insert(
+            "k11.rs".into(),
+            literal("`POINTS_11` in points.rs", &points),
+        );
+    }
+    for (path, bytes) in sources {
+        if let Some((_, name)) = path.split_once(aureole_releases::AUTOMATA) {
+            hooks.insert(format!("{name}.rs"), literal(path, bytes));
         }
-        hooks.insert("k11.rs".into(), (literal + "\"\n").into());
     }
     hooks
+}
+
+/// A Rust file with one byte string.
+fn literal(what: &str, bytes: &[u8]) -> Vec<u8> {
+    let mut literal = format!("// The bytes of {what}.\nb\"");
+    for (index, byte) in bytes.iter().enumerate() {
+        let start = if index % 256 == 0 { "\\\n" } else { "" };
+        let _ = write!(literal, "{start}\\x{byte:02x}");
+    }
+    (literal + "\"\n").into()
 }
 
 /// The sources that the workspace's crates ask for this package from, as `[patch]` names them.

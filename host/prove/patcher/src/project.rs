@@ -189,7 +189,7 @@ impl Project {
         let packages = workspace.graph.packages().iter();
         packages
             .filter(|it| self.record.is_meant(text(it, "name"), text(it, "version")))
-            .filter(|it| self.has(it) || !copy::is_other_base(workspace, it))
+            .filter(|it| self.has(it) || !copy::is_skipped(workspace, it))
             .collect()
     }
 

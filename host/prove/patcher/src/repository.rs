@@ -11,6 +11,7 @@ use crate::{
     FOLDER,
     cargo::{Graph, text},
     edits::CRATES,
+    edits::is_optional,
     files::joined,
     project::{Project, is_home, named_home},
     record,
@@ -202,7 +203,7 @@ fn is_unpatched(project: &Project, root: &Path) -> Result<bool, &'static str> {
         .packages();
     if !locked
         .iter()
-        .any(|[name, version, _]| name != "halo2-base" && project.record.is_meant(name, version))
+        .any(|[name, version, _]| !is_optional(name) && project.record.is_meant(name, version))
     {
         return Ok(false);
     }

@@ -1,7 +1,8 @@
 //! Recognises the releases of halo2 by their sources, because a fork can keep upstream's name and version.
 //!
-//! The sources of a crate are its `build.rs` and the Rust files below `src`, with either kind of line ending. The
-//! manifest is left out, because cargo rewrites it for a registry. `digests.txt` has one digest for each release.
+//! The sources of a crate are its `build.rs` and the Rust files below `src`, with either kind of line ending, and the
+//! files in [`AUTOMATA`]. The manifest is left out, because cargo rewrites it for a registry. `digests.txt` has one
+//! digest for each release.
 
 pub mod edits;
 
@@ -11,6 +12,9 @@ use sha2::{Digest as _, Sha256};
 
 /// Contents by their path, which has `/` between its parts on every system.
 pub type Files = BTreeMap<String, Vec<u8>>;
+
+/// The folder of the binary files that `midnight-circuits` compiles. They are tables of its circuits.
+pub const AUTOMATA: &str = "/automaton_cache/";
 
 /// How the sources of a crate compare with the release of its name and version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,7 +56,8 @@ impl Sources {
 
 /// Hidden files are those that editors and file managers leave. No module has such a name.
 fn is_source(path: &str) -> bool {
-    path == "build.rs" || path.starts_with("src/") && path.ends_with(".rs") && !path.contains("/.")
+    let is_compiled = path.ends_with(".rs") || path.contains(AUTOMATA);
+    path == "build.rs" || path.starts_with("src/") && is_compiled && !path.contains("/.")
 }
 
 /// Reads the sources of the crate in `folder`.
@@ -82,16 +87,19 @@ pub fn read(folder: &Path) -> io::Result<Files> {
 }
 
 fn digest(files: &Files) -> String {
-    let sha256 = |text: String| -> String {
-        let bytes = Sha256::digest(text).into_iter();
+    let sha256 = |bytes: &[u8]| -> String {
+        let bytes = Sha256::digest(bytes).into_iter();
         bytes.map(|byte| format!("{byte:02x}")).collect()
     };
     let sources = files.iter().filter(|(path, _)| is_source(path));
     let lines = sources.map(|(path, bytes)| {
-        let text = String::from_utf8_lossy(bytes).replace("\r\n", "\n");
-        format!("{}  {path}\n", sha256(text))
+        let digest = match std::str::from_utf8(bytes) {
+            Ok(text) => sha256(text.replace("\r\n", "\n").as_bytes()),
+            Err(_) => sha256(bytes),
+        };
+        format!("{digest}  {path}\n")
     });
-    sha256(lines.collect())
+    sha256(lines.collect::<String>().as_bytes())
 }
 
 #[cfg(test)]
@@ -137,6 +145,7 @@ mod tests {
         for (name, without_it) in [
             ("build.rs", Sources::Released),
             ("src/plonk/new.rs", Sources::Released),
+            ("src/automaton_cache/Jwt", Sources::Released),
             ("src/plonk/verifier.rs", Sources::Changed),
         ] {
             write(name, "");

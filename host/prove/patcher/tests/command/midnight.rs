@@ -110,3 +110,45 @@ fn a_release_is_patched_and_its_fork_with_another_opening_is_refused() {
     app.cargo(&["fetch"]);
     app.refuses(&[], "no release has its src/poly/kzg/mod.rs");
 }
+
+fn with_circuits(six: &str, seven: &str) -> Workspace {
+    Workspace::new(&format!(
+        "circuits6 = {{ package = 'midnight-circuits', version = '=6.{six}' }}\n\
+         circuits7 = {{ package = 'midnight-circuits', version = '=7.{seven}' }}\n\
+         curves6 = {{ package = 'midnight-curves', version = '0.2' }}\n\
+         curves7 = {{ package = 'midnight-curves', version = '0.3' }}\n\
+         ff = '0.13'\ngroup = '0.13'\nrand_chacha = '0.3'\n\
+         [profile.dev]\ndebug = false\nincremental = false"
+    ))
+}
+
+#[test]
+fn midnight_circuits_gives_upstreams_points_and_automata_from_rust_files_alone() {
+    let app = with_circuits("3.0", "3.0");
+    app.write("src/main.rs", include_str!("midnight/jubjub.rs"));
+    let published = app.cargo(&["run"]);
+    assert_eq!(published.lines().count(), 202);
+    app.says(
+        &["--leave", "midnight-proofs"],
+        "Patched midnight-circuits 6.3.0 and midnight-circuits 7.3.0.",
+    );
+    app.patch(&["check"]).unwrap();
+    for name in app.files().into_keys() {
+        if ![".rs", ".toml", ".lock"]
+            .iter()
+            .any(|it| name.ends_with(it))
+        {
+            std::fs::remove_file(app.path().join(name)).unwrap();
+        }
+    }
+    assert!(app.cargo(&["run"]) == published);
+}
+
+#[test]
+fn the_edits_fit_each_earlier_release_of_midnight_circuits() {
+    let sixes = ["0.0", "1.0", "2.0", "2.1"].into_iter().cycle();
+    for (six, seven) in sixes.zip(["0.0", "1.0", "2.0", "2.1", "2.2", "2.3", "2.4"]) {
+        let diff = with_circuits(six, seven).patch(&["diff"]).unwrap();
+        assert_eq!(diff.matches("=== midnight-circuits").count(), 2, "{diff}");
+    }
+}
