@@ -1,4 +1,4 @@
-//! Applies our edits to the sources of a release, for `aureole-patch` and for the builds of plugins.
+//! Applies our edits to the sources of a release, for `aureole-patch`, for plugins and for the prover for browsers.
 //!
 //! The edits are a TOML document.
 //! An `[[edit]]` names a `file`, and texts to `find` in it, each after the one before. It puts lines `before` or

@@ -54,8 +54,16 @@ fn main() -> anyhow::Result<()> {
                 BuiltPlugin::write(&zkir::build(&workspace)?, &workspace.join("target/zkir"))?
             ),
             "lower" => lower(&arguments.next().context("`lower` needs a module's file")?)?,
+            "edit" => {
+                let mut next = || {
+                    arguments.next().context(
+                        "`edit` needs a file of edits, a crate's folder and a folder for the copy",
+                    )
+                };
+                edit(&next()?, next()?.as_ref(), next()?.as_ref())?;
+            }
             _ => bail!(
-                "unknown argument `{what}`: give first-party, fixtures, short, benches, long, zkir or lower"
+                "unknown argument `{what}`: give first-party, fixtures, short, benches, long, zkir, lower or edit"
             ),
         }
     }
@@ -69,6 +77,24 @@ fn lower(path: &str) -> anyhow::Result<()> {
         .and_then(|raised| lower_wide_arithmetic(&raised))
         .map_err(anyhow::Error::from_boxed)?;
     fs::write(path, lowered).with_context(|| format!("could not write {path}"))
+}
+
+/// Copies a crate with edits, for `cargo xtask modules`. Unchanged files keep their dates, so cargo builds nothing again.
+fn edit(edits: &str, original: &Path, copy: &Path) -> anyhow::Result<()> {
+    let mut sources = aureole_releases::read(original)?;
+    let document = fs::read_to_string(edits)?.parse()?;
+    let (edited, _) = aureole_releases::edits::apply(&document, &sources, "", false)
+        .with_context(|| format!("{edits} does not fit {}", original.display()))?;
+    sources.extend(edited);
+    sources.insert("Cargo.toml".into(), fs::read(original.join("Cargo.toml"))?);
+    for (name, bytes) in sources {
+        let path = copy.join(name);
+        if fs::read(&path).ok().as_ref() != Some(&bytes) {
+            fs::create_dir_all(path.with_file_name(""))?;
+            fs::write(path, bytes)?;
+        }
+    }
+    Ok(())
 }
 
 /// Builds the first-party plugins, and says how large they are.

@@ -15,10 +15,6 @@ const TARGET: &str = "wasm32-wasip1-threads";
 /// Makes cargo build the modules, which no other build can link.
 pub(crate) const MODULES: &str = "--features=aureole-prove-wasm/modules";
 
-/// Makes our constructors a module of upstream's file `src/plonk/permutation.rs`, where they see its private fields.
-const MOUNT: &str =
-    "\n#[path = \"../../../../host/prove/wasm/src/constructors.rs\"]\nmod constructors;\n";
-
 const RUSTFLAGS: [&str; 4] = [
     // Tells `aureole-ipa` that `halo2_proofs` has them.
     "--cfg=halo2_constructors",
@@ -57,7 +53,7 @@ pub(crate) fn build(workspace: &Path, out: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Copies the lock file's `halo2_proofs` below `target` and mounts the constructors, unless that was done before.
+/// Copies the lock file's `halo2_proofs` below `target`, and adds the constructors.
 fn halo2_with_constructors(workspace: &Path) -> anyhow::Result<PathBuf> {
     let metadata = shell::metadata(workspace, &["--locked"])?;
     let mut packages = metadata["packages"].as_array().into_iter().flatten();
@@ -67,15 +63,10 @@ fn halo2_with_constructors(workspace: &Path) -> anyhow::Result<PathBuf> {
     let source = source.context("the lock file has no halo2_proofs")?;
     let target = workspace.join("target");
     let copy = target.join(source.file_name().unwrap_or_default());
-    if !copy.exists() {
-        fs::create_dir_all(&target)?;
-        let unfinished = tempfile::tempdir_in(&target)?;
-        let crate_folder = unfinished.path().join("crate");
-        shell::run(Command::new("cp").arg("-R").args([source, &crate_folder]))?;
-        let file = crate_folder.join("src/plonk/permutation.rs");
-        fs::write(&file, fs::read_to_string(&file)? + MOUNT)?;
-        fs::rename(crate_folder, &copy)?;
-    }
+    let mut edit = wasm::aureole_build(workspace)?;
+    edit.arg("edit")
+        .arg(workspace.join("host/prove/wasm/halo2_proofs.toml"));
+    shell::run(edit.args([source, &copy]))?;
     Ok(copy)
 }
 

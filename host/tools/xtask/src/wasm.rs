@@ -59,11 +59,14 @@ pub(crate) fn cargo(
 pub(crate) fn lowered(workspace: &Path, module: &str) -> anyhow::Result<Vec<u8>> {
     let (folder, lowered) = (workspace.join("target"), tempfile::NamedTempFile::new()?);
     fs::copy(folder.join(module), &lowered).with_context(|| format!("could not copy {module}"))?;
-    // With the workspace's features, the tests have built this program already.
-    let mut cargo = shell::cargo(workspace);
+    shell::run(aureole_build(workspace)?.arg("lower").arg(lowered.path()))?;
+    Ok(fs::read(&lowered)?)
+}
+
+/// Builds the program `aureole-build`. With the workspace's features, the tests have built it already.
+pub(crate) fn aureole_build(workspace: &Path) -> anyhow::Result<Command> {
+    let (mut cargo, folder) = (shell::cargo(workspace), workspace.join("target"));
     cargo.args(["build", "--workspace", "--bin=aureole-build"]);
     shell::run(cargo.arg("--target-dir").arg(&folder))?;
-    let mut lower = Command::new(folder.join("debug/aureole-build"));
-    shell::run(lower.arg("lower").arg(lowered.path()))?;
-    Ok(fs::read(&lowered)?)
+    Ok(Command::new(folder.join("debug/aureole-build")))
 }
