@@ -38,6 +38,8 @@ pub enum Need {
     OpenSsl,
     /// Chromium, and the npm packages that control it.
     Browser,
+    /// The program `WebKitWebDriver`, and a display for its browser.
+    WebKit,
     /// Schemathesis, which generates requests from the OpenAPI document.
     Schemathesis,
     /// OpenAPI Generator with Java, and the packages that its clients in Python and TypeScript need.
@@ -65,7 +67,7 @@ impl Need {
     pub const GOPATH: &str = "/usr/share/gocode";
 
     /// All of them. Each comes after those that its installation uses.
-    pub const ALL: [Self; 18] = [
+    pub const ALL: [Self; 19] = [
         Self::Postgres,
         Self::Redis,
         Self::Minio,
@@ -75,6 +77,7 @@ impl Need {
         Self::Python,
         Self::OpenSsl,
         Self::Browser,
+        Self::WebKit,
         Self::Schemathesis,
         Self::Generator,
         Self::Go,
@@ -99,6 +102,7 @@ impl Need {
             Self::Python => "Python with venv",
             Self::OpenSsl => "OpenSSL",
             Self::Browser => "Chromium with Playwright",
+            Self::WebKit => "WebKit with Xvfb",
             Self::Schemathesis => "Schemathesis",
             Self::Generator => "OpenAPI Generator with Java",
             Self::Go => "Go with validator.v2",
@@ -126,6 +130,7 @@ impl Need {
             Self::Go => Some("golang-gopkg-validator.v2-dev"),
             Self::OpenSsl => Some("openssl"),
             Self::Browser => Some("chromium"),
+            Self::WebKit => Some("webkit2gtk-driver xvfb"),
             Self::Arm => Some(
                 "qemu-user gcc-aarch64-linux-gnu libc6-dev-arm64-cross gcc-arm-linux-gnueabihf libc6-dev-armhf-cross",
             ),
@@ -180,6 +185,7 @@ impl Need {
             Self::Browser => {
                 named("AUREOLE_BROWSER").or_else(|| BROWSERS.into_iter().find_map(on_path))
             }
+            Self::WebKit => on_path("WebKitWebDriver"),
             Self::Schemathesis => named("AUREOLE_SCHEMATHESIS")
                 .or_else(|| Some(self.folder().join("bin/schemathesis"))),
             Self::Generator => Some(self.folder().join("bin/openapi-generator-cli")),
@@ -207,6 +213,7 @@ impl Need {
         let may_unshare = |kind| succeeds(Path::new("unshare"), &[kind, "true"]);
         match self {
             Self::Postgres | Self::Redis | Self::OpenSsl | Self::Schemathesis => true,
+            Self::WebKit => on_path("Xvfb").is_some(),
             Self::Minio => on_path("curl").is_some(),
             Self::Registry => self.folder().join("bin/oras").is_file(),
             Self::Prometheus => program.with_file_name("promtool").is_file(),

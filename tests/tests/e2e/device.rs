@@ -6,6 +6,7 @@ use std::process::Command;
 
 use anyhow::Context as _;
 use aureole_handmade::{assembled, attacks};
+use aureole_servers::Need;
 use aureole_tests::midnight::{self, Midnight};
 use aureole_tests::{Application, Node, Options, cli, fixture, plugin, verify_on_chain};
 use halo2_axiom::halo2curves::bn256::Bn256;
@@ -104,8 +105,25 @@ fn released_plugins_in_rust_and_c_keep_their_keys_and_their_contracts_accept_the
 }
 
 #[test]
-fn sites_prove_from_a_cdn_under_each_bundler_and_in_an_extension() -> anyhow::Result<()> {
+fn sites_prove_under_strict_policies_and_without_threads_or_name_the_missing_file()
+-> anyhow::Result<()> {
     Application::new(&[])?.run(None, &["sites.mjs"])
+}
+
+#[test]
+fn sites_prove_and_verify_under_each_bundler() -> anyhow::Result<()> {
+    Application::new(&[])?.run(None, &["bundlers.mjs"])
+}
+
+#[test]
+fn sites_prove_and_verify_in_webkit() -> anyhow::Result<()> {
+    Need::WebKit.require()?;
+    Application::new(&[])?.run(None, &["webkit.mjs"])
+}
+
+#[test]
+fn sites_need_no_feature_that_the_oldest_browsers_lack() -> anyhow::Result<()> {
+    Application::new(&[])?.run(None, &["oldest.mjs"])
 }
 
 #[test]

@@ -10,6 +10,7 @@ macro_rules! files {
 pub const FILES: &[(&str, &[u8])] = files!(
     "index.js",
     "cache.js",
+    "error.js",
     "files.js",
     "prover.js",
     "session.js",

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { runInNewContext } from "node:vm";
 import { load } from "aureole-prove";
 import { assertValid, bundled, CHECKOUT, digestOf, example } from "./kit.mjs";
 
@@ -44,6 +45,18 @@ test("an input may be a value with bigints, or a file with a byte-order mark", a
   assert.deepEqual(await prover.check(Buffer.from('\ufeff{"start":\r\n18446744073709551615}')), expected);
   await assert.rejects(prover.check(Buffer.from("\ufeff{}", "utf16le")), { code: "json.encoding", message: /UTF-16/ });
   await assert.rejects(prover.check({ start: 2 ** 60 }), { code: "json.number" });
+  // Under jsdom, bytes come from another realm.
+  const foreign = runInNewContext("Uint8Array").from(Buffer.from('{"start": 18446744073709551615}'));
+  for (const bytes of [foreign, foreign.buffer]) assert.deepEqual(await prover.check(bytes), expected);
+  BigInt.prototype.toJSON = () => "an application's own form";
+  assert.deepEqual(await prover.check({ start: 2n ** 64n - 1n }).finally(() => delete BigInt.prototype.toJSON), expected);
+});
+
+test("only a circuit with the expected key is loaded", async () => {
+  const { keyDigest: key } = await open("workload.wasm", { params: { k: 6 } });
+  assert.equal((await open("workload.wasm", { params: { k: 6 }, key: key.toUpperCase() })).keyDigest, key);
+  await assert.rejects(open("workload.wasm", { params: { k: 7 }, key }), { code: "circuit.key_mismatch", message: new RegExp(key) });
+  for (const wrong of ["", null]) await assert.rejects(open("workload.wasm", { key: wrong }), /`key` must be/);
 });
 
 test("two proofs of one input differ, also as the first of a new prover", async () => {

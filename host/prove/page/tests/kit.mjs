@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { readFile, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, readdirSync, readFile, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { createRequire } from "node:module";
 import { extname } from "node:path";
@@ -19,6 +19,31 @@ export const example = (name) =>
 export const aureole = (...words) => JSON.parse(execFileSync(AUREOLE, [...words, "--output", "json"], { stdio: "pipe" }));
 export const tool = (name, ...words) => execFileSync(`${TOOLS}/node_modules/.bin/${name}`, words, { stdio: "pipe" });
 
+/** Installs the verifier's package, and these others. */
+export function install(...packages) {
+  execFileSync("npm", ["pack", `${process.env.AUREOLE_MODULES ?? CHECKOUT}/host/verify/page/web`], { stdio: "pipe" });
+  const tarball = readdirSync(".").find((name) => name.startsWith("aureole-verify-"));
+  execFileSync("npm", ["install", "--ignore-scripts", "--no-audit", `./${tarball}`, ...packages], { stdio: "pipe" });
+}
+
+/** The blocks of code from a heading of the manual on. */
+export const recipes = (heading) =>
+  readFileSync(`${CHECKOUT}/docs/browser.md`, "utf8").split(`# ${heading}\n`)[1].split(/```\w*\n/).filter((_, at) => at % 2);
+
+/** A script whose `run` proves and verifies. It imports both packages by name, or from the address of `node_modules`. */
+export function application(modules) {
+  copyFileSync(bundled("preimage"), "preimage.wasm");
+  const from = (name) => (modules ? `${modules}/${name}/index.js` : name);
+  return `import { load } from "${from("aureole-prove")}";
+    import { verify } from "${from("aureole-verify")}";
+    async function run({ component = "/preimage.wasm", verifier, ...options } = {}) {
+      const prover = await load(component, { digest: "${digestOf("preimage.wasm")}", threads: 2, ...options });
+      const file = await prover.prove(${example("preimage")}).finally(prover.close);
+      return [(await verify(file, { key: prover.keyDigest, ...verifier })).outcome, prover.threads];
+    }
+    globalThis.run = run;`;
+}
+
 /** The native program must accept a file under this key. */
 export function assertValid(file, key) {
   writeFileSync("proof.json", file);
@@ -28,14 +53,15 @@ export function assertValid(file, key) {
 export const ISOLATED = { "cross-origin-opener-policy": "same-origin", "cross-origin-embedder-policy": "require-corp" };
 const TYPES = { ".js": "text/javascript", ".mjs": "text/javascript", ".html": "text/html", ".wasm": "application/wasm" };
 
-/** Serves a folder on loopback, and notes each request. */
+/** Serves a folder on loopback, and notes each request. `headers` may be a function of the path. */
 export async function serve(folder, headers = {}) {
   const requests = [];
   const server = createServer(({ url }, response) => {
     const path = new URL(url, "file:").pathname;
     requests.push(path);
     const type = TYPES[extname(path)] ?? "application/octet-stream";
-    const all = { ...headers, "content-type": type, "cache-control": "no-store", "access-control-allow-origin": "*" };
+    const all = { "content-type": type, "cache-control": "no-store", "access-control-allow-origin": "*" };
+    Object.assign(all, typeof headers === "function" ? headers(path) : headers);
     readFile(folder + path, (error, body) => response.writeHead(error ? 404 : 200, all).end(body));
   });
   await once(server.listen(0, "127.0.0.1").unref(), "listening");

@@ -1,26 +1,22 @@
 // @ts-check
 // Proves with an Aureole plugin in a browser or in Node. types.d.ts describes the interface.
 
-import { bytesOf, own } from "./files.js";
+import { AureoleError } from "./error.js";
+import { bytesOf, classOf, own } from "./files.js";
 import { Circuit } from "./prover.js";
-import { AureoleError } from "./session.js";
 
 /** @import { Bytes } from "./files.js" */
-/** @import { CallOptions, Json, Needed, Options, Prover, PublicInput, Source } from "./types.js" */
+/** @import { Plan } from "./prover.js" */
+/** @import { CallOptions, Json, Limits, Needed, Options, Prover, PublicInput, Source } from "./types.js" */
 
 export { AureoleError };
 
-const OPTIONS = ["digest", "params", "setup", "signal", "onProgress", "threads", "pluginTimeoutMs", "pluginMemoryMiB", "workerUrl"];
+const OPTIONS = ["digest", "key", "params", "setup", "signal", "onProgress", "threads", "pluginTimeoutMs", "pluginMemoryMiB", "filesUrl", "workerUrl"];
 
-/** @type {Record<string, () => URL>} The proving module of each field, and the parameters that the package has. */
-const FILES = {
-  "pallas-base": () => new URL("./pasta.bin", import.meta.url),
-  "bn254-scalar": () => new URL("./evm.bin", import.meta.url),
-  "pasta-9": () => new URL("./pasta-9.params", import.meta.url),
-  "pasta-10": () => new URL("./pasta-10.params", import.meta.url),
-  "pasta-11": () => new URL("./pasta-11.params", import.meta.url),
-  "hermez-8": () => new URL("./hermez-8.params", import.meta.url),
-};
+/** @type {Record<string, string>} The proving module of each field. */
+const MODULES = { "pallas-base": "pasta.bin", "bn254-scalar": "evm.bin" };
+/** The public parameters that the package has. */
+const PARAMETERS = ["pasta-9", "pasta-10", "pasta-11", "hermez-8"];
 
 /**
  * @param {Source} component
@@ -28,21 +24,9 @@ const FILES = {
  * @returns {Promise<Prover>}
  */
 export async function load(component, options) {
-  const digest = /^(?:sha256:)?([0-9a-f]{64})$/i.exec(String(options?.digest).trim())?.[1].toLowerCase();
-  if (!digest) throw new TypeError("`digest` must be the component's SHA-256 in 64 hex digits, which `aureole plugin build` prints");
+  const circuit = new Circuit(planOf(component, { ...options }));
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (unknown) throw new TypeError(`unknown option \`${unknown}\`: use ${OPTIONS.join(", ")}`);
-  // A prover that starts again after a cancelled proof loads neither a second time.
-  /** @type {{ component?: Promise<Bytes>, setup?: Promise<Bytes> }} */
-  const files = {};
-  const circuit = new Circuit({
-    component: (signal) => (files.component ??= bytesOf(component, signal)),
-    setup: (needed, signal) => (files.setup ??= setupFor(needed, options.setup, signal)),
-    module: moduleFor,
-    digest,
-    params: options.params === undefined ? undefined : textOf(options.params),
-    limits: options,
-  });
   const facts = await circuit.inTurn(options, async (running) => {
     const { name, version, input_schema: inputSchema } = await running.described();
     return { name, version, inputSchema, ...(await running.keyed()) };
@@ -52,12 +36,15 @@ export async function load(component, options) {
     const json = textOf(input);
     return circuit.inTurn(callOptions, async (running) => {
       await running.keyed();
-      running.onStage("witness");
+      running.onStage?.("witness");
       return running.call(verb, json);
     });
   };
   return {
     ...facts,
+    get threads() {
+      return circuit.mode.threads;
+    },
     prove: (input, callOptions) => call("file", input, callOptions),
     check: (input, callOptions) => call("check", input, callOptions),
     calldata: (file) =>
@@ -75,21 +62,50 @@ export async function load(component, options) {
   };
 }
 
+/** @type {(component: Source, options: Options) => Plan} */
+function planOf(component, { digest, key, params, setup, signal: _signal, onProgress: _onProgress, ...limits }) {
+  // A prover that starts again after a cancelled proof loads neither a second time.
+  /** @type {{ component?: Promise<Bytes>, setup?: Promise<Bytes> }} */
+  const files = {};
+  return {
+    component: (signal) => (files.component ??= bytesOf(component, signal)),
+    setup: (needed, signal) =>
+      (files.setup ??= setupFor(needed, setup, limits, signal).catch((error) => {
+        // A thread's crash also aborts this download.
+        files.setup = undefined;
+        throw error;
+      })),
+    module: moduleFor,
+    digest: hexOf(digest, "`digest` must be the component's SHA-256 in 64 hex digits, which `aureole plugin build` prints"),
+    key: key === undefined ? key : hexOf(key, "`key` must be the verifying key's digest in 64 hex digits"),
+    params: params === undefined ? params : textOf(params),
+    limits,
+  };
+}
+
+/** @type {(digest: string, refusal: string) => string} */
+function hexOf(digest, refusal) {
+  const hex = /^(?:sha256:)?([0-9a-f]{64})$/i.exec(String(digest).trim())?.[1];
+  if (!hex) throw new TypeError(refusal);
+  return hex.toLowerCase();
+}
+
 /** @param {string} field */
 function moduleFor(field) {
-  if (field in FILES) return own(field, FILES[field]);
+  if (field in MODULES) return MODULES[field];
   throw new AureoleError({ code: "circuit.backend", message: 'this plugin is for Midnight: import "aureole-prove/midnight"' });
 }
 
 /**
  * @param {Needed} needed
  * @param {Options["setup"]} setup
+ * @param {Limits} limits
  * @param {AbortSignal} signal
  */
-async function setupFor(needed, setup, signal) {
+async function setupFor(needed, setup, limits, signal) {
   const { k, ceremony } = needed;
   const name = ceremony === "hermez" ? `hermez-${Math.max(k, 8)}` : `${ceremony ?? "pasta"}-${k}`;
-  if (name in FILES) return own(name, FILES[name]);
+  if (PARAMETERS.includes(name)) return own(`${name}.params`, limits);
   if (setup) return bytesOf(typeof setup === "function" ? await setup(needed) : setup, signal);
   // The module computes the parameters over Pasta.
   if (!ceremony) return new Uint8Array();
@@ -103,10 +119,12 @@ async function setupFor(needed, setup, signal) {
  */
 function textOf(json) {
   if (typeof json === "string") return json;
-  if (json instanceof Uint8Array || json instanceof ArrayBuffer) return new Uint8Array(json).slice();
+  if (["Uint8Array", "ArrayBuffer"].includes(classOf(json))) return new Uint8Array(/** @type {ArrayBuffer} */ (json)).slice();
   // `stringify` cannot write all integers of 64 bits, so they pass it as strings with this mark.
   const mark = crypto.getRandomValues(new Uint32Array(4)).join("_");
-  const text = JSON.stringify(json ?? null, (name, value) => {
+  const text = JSON.stringify(json ?? null, function (name, converted) {
+    // An application may have given bigints a `toJSON`.
+    const value = typeof this[name] === "bigint" ? this[name] : converted;
     if (typeof value === "number" && !(Math.abs(value) <= Number.MAX_SAFE_INTEGER)) {
       throw new AureoleError({ code: "json.number", message: `the number at \`${name}\` is not exact: pass a bigint or a string` });
     }

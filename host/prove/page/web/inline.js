@@ -1,17 +1,17 @@
-// The entry for esbuild, which copies no file that `new URL` names. With `--splitting`, each file is loaded when needed.
-// package.json tells esbuild from Vite and webpack, which set the condition `development` or `production`.
+// The entry for an import by the package's name. Every bundler follows `import()`, but only some copy other files.
 
+import { decode } from "./decode.js";
 import { inlined } from "./files.js";
 
 Object.assign(inlined, {
-  worker: () => import("./worker.js", { with: { type: "bytes" } }),
-  sandbox: () => import("./sandbox.bin", { with: { type: "bytes" } }),
-  "pallas-base": () => import("./pasta.bin", { with: { type: "bytes" } }),
-  "bn254-scalar": () => import("./evm.bin", { with: { type: "bytes" } }),
-  "pasta-9": () => import("./pasta-9.params", { with: { type: "bytes" } }),
-  "pasta-10": () => import("./pasta-10.params", { with: { type: "bytes" } }),
-  "pasta-11": () => import("./pasta-11.params", { with: { type: "bytes" } }),
-  "hermez-8": () => import("./hermez-8.params", { with: { type: "bytes" } }),
+  "worker.js": () => import("./embedded/worker.js").then(decode),
+  "sandbox.bin": () => import("./embedded/sandbox.js").then(decode),
+  "pasta.bin": () => import("./embedded/pasta.js").then(decode),
+  "evm.bin": () => import("./embedded/evm.js").then(decode),
+  "pasta-9.params": () => import("./embedded/pasta-9.js").then(decode),
+  "pasta-10.params": () => import("./embedded/pasta-10.js").then(decode),
+  "pasta-11.params": () => import("./embedded/pasta-11.js").then(decode),
+  "hermez-8.params": () => import("./embedded/hermez-8.js").then(decode),
 });
 
 export * from "./index.js";

@@ -1,12 +1,13 @@
 // As inline.js, for Midnight.
 
+import { decode, inflate } from "./decode.js";
 import { inlined } from "./files.js";
 
 Object.assign(inlined, {
-  worker: () => import("./worker.js", { with: { type: "bytes" } }),
-  sandbox: () => import("./sandbox.bin", { with: { type: "bytes" } }),
-  midnight: () => import("./midnight.bin", { with: { type: "bytes" } }),
-  zkir: () => import("./zkir.wasm", { with: { type: "bytes" } }),
+  "worker.js": () => import("./embedded/worker.js").then(decode),
+  "sandbox.bin": () => import("./embedded/sandbox.js").then(decode),
+  "midnight.bin": () => import("./embedded/midnight.js").then(decode),
+  "zkir.wasm": () => import("./embedded/zkir.js").then(decode).then(inflate),
 });
 
 export * from "./midnight.js";

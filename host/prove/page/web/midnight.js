@@ -1,9 +1,9 @@
 // @ts-check
 // `prove` and `check` as `@midnight-ntwrk/zkir-v2` has them. The plugin `zkir` reads and checks all values.
 
+import { AureoleError } from "./error.js";
 import { own } from "./files.js";
 import { Circuit } from "./prover.js";
-import { AureoleError } from "./session.js";
 
 /** @import { KeyMaterialProvider, MidnightOptions, ProvingProvider } from "./midnight-types.js" */
 
@@ -28,7 +28,7 @@ export function prove(serializedPreimage, provider, overwriteBindingInput, optio
     circuit.inTurn(options, async (running) => {
       const binding = overwriteBindingInput == null ? undefined : base64(compact(overwriteBindingInput));
       await running.keyed();
-      running.onStage("witness");
+      running.onStage?.("witness");
       /** @type {Uint8Array[]} */
       const [, proof] = await running.call("prove", JSON.stringify({ preimage, binding_input: binding }));
       return Uint8Array.from([...new TextEncoder().encode(PROOF_TAG), ...compact(BigInt(proof.length)), ...proof]);
@@ -89,8 +89,8 @@ async function withCircuit(serialized, provider, limits, work) {
     provider,
     calls: 0,
     circuit: new Circuit({
-      component: () => own("zkir", () => new URL("./zkir.wasm", import.meta.url)),
-      module: () => own("midnight", () => new URL("./midnight.bin", import.meta.url)),
+      component: () => own("zkir.wasm", limits),
+      module: () => "midnight.bin",
       setup: async ({ k }) => new Uint8Array(await entry.provider.getParams(k)),
       // The module compares these bytes with the digest that the plugin has taken of the key.
       verifyingKey: new Uint8Array(material.verifierKey.subarray(KEY_TAG.length + widthOf(material.verifierKey[KEY_TAG.length]))),

@@ -2,18 +2,21 @@
 // One circuit of one plugin. It takes calls in turn, and starts again after a call that was cancelled or crashed.
 
 import { cached, keep } from "./cache.js";
-import { node, own } from "./files.js";
+import { AureoleError, CRASHED } from "./error.js";
+import { naming, node, own } from "./files.js";
 import { Session } from "./session.js";
 
 /** @import { Bytes } from "./files.js" */
 /** @import { CallOptions, Limits, Needed } from "./types.js" */
 /** @typedef {{ name: string, version: string, backend: string, field: string, ceremony: string, input_schema: object }} Description */
+/** @typedef {{ threads: number, allMemory?: boolean }} Mode */
 /**
  * @typedef {object} Plan
  * @property {(signal: AbortSignal) => Promise<Bytes>} component
  * @property {string} [digest]
+ * @property {string} [key] The expected verifying key.
  * @property {string | Bytes} [params]
- * @property {(field: string) => Promise<Bytes>} module Loads the proving module.
+ * @property {(field: string) => string} module Names the proving module.
  * @property {(needed: Needed, signal: AbortSignal) => Promise<Bytes>} setup Loads the public parameters.
  * @property {Bytes} [verifyingKey] Only Midnight gives it, and gets no proof files.
  * @property {Limits} limits
@@ -23,10 +26,13 @@ const PLUGIN_MEMORY_MIB = 1024;
 /** Each thread is a worker with memory of its own, and a circuit that fits a browser has little work for more. */
 const DEFAULT_THREADS_MAX = 8;
 
+/** Ends the workers of a circuit that was dropped without `close`. An idle session must not refer to its circuit. */
+const dropped = new FinalizationRegistry((/** @type {Session} */ session) => session.end(undefined));
+
 /** @param {number} [wanted] */
 function threadsOf(wanted) {
-  if (!node && !globalThis.crossOriginIsolated) return 1;
-  const cores = node?.getBuiltinModule("node:os").availableParallelism() ?? navigator.hardwareConcurrency;
+  if (!node && !(globalThis.crossOriginIsolated && globalThis.SharedArrayBuffer)) return 1;
+  const cores = node?.getBuiltinModule("node:os").availableParallelism() ?? navigator.hardwareConcurrency ?? 1;
   return wanted ?? Math.min(cores, DEFAULT_THREADS_MAX);
 }
 
@@ -49,15 +55,30 @@ function unless(work, signal) {
 /** A session that takes each step of its start once, when a call first needs it. */
 class Running extends Session {
   #plan;
+  #mode;
+  #hasThreads = false;
   /** @type {Description | undefined} */
   #description;
-  /** @type {{ k: number, keyDigest: string, threads: number } | undefined} */
+  /** @type {{ k: number, keyDigest: string } | undefined} */
   #keys;
 
-  /** @param {Plan} plan */
-  constructor(plan) {
+  /**
+   * @param {Plan} plan
+   * @param {Mode} mode
+   */
+  constructor(plan, mode) {
     super(plan.limits);
     this.#plan = plan;
+    this.#mode = mode;
+    this.ended.addEventListener("abort", () => dropped.unregister(this));
+  }
+
+  /** @returns {Mode | undefined} The mode to try next, if this session has crashed with threads. */
+  fallback() {
+    const { reason } = this.ended;
+    if (!this.#hasThreads || reason?.code !== CRASHED) return undefined;
+    // A module whose memory is full stops with this trap.
+    return /unreachable/i.test(reason.message) && !this.#mode.allMemory ? { ...this.#mode, allMemory: true } : { threads: 1 };
   }
 
   async described() {
@@ -83,28 +104,35 @@ class Running extends Session {
   /** @returns {Promise<Description>} */
   async #describe() {
     const { component, digest, params, limits } = this.#plan;
-    this.onStage("load");
-    const sandbox = own("sandbox", () => new URL("./sandbox.bin", import.meta.url));
-    const [packed, bytes] = await Promise.all([sandbox, component(this.ended)]);
+    this.onStage?.("load");
+    const files = Promise.all([own("sandbox.bin", limits), component(this.ended)]);
+    // The worker's error comes first, because a service worker cannot import the files either.
+    files.catch(() => {});
+    const [packed, bytes] = await this.started().then(() => files);
     const opening = [bytes, (limits.pluginMemoryMiB ?? PLUGIN_MEMORY_MIB) * 2 ** 20, ...(digest ? [digest] : [])];
-    return this.call("describe", packed, opening, params === undefined ? [] : [params]);
+    const description = this.call("describe", packed, opening, params === undefined ? [] : [params]);
+    return description.catch(naming(packed, /^file\./)).catch(naming(bytes, /^plugin\.(digest|malformed|not_component)/));
   }
 
   async #makeKeys() {
-    const { module, setup, verifyingKey = "", limits } = this.#plan;
-    const [{ field, ceremony }, threads] = [await this.described(), threadsOf(limits.threads)];
-    this.onStage("circuit");
+    const { module, setup, key, verifyingKey = "", limits } = this.#plan;
+    const [{ field, ceremony }, { threads, allMemory }] = [await this.described(), this.#mode];
+    this.onStage?.("circuit");
+    const packed = await own(module(field), limits);
+    this.#hasThreads = threads > 1;
     /** @type {number} */
-    const k = await this.call("circuit", await module(field), threads, !verifyingKey);
+    const k = await this.call("circuit", packed, threads, !verifyingKey, allMemory).catch(naming(packed, /^file\./));
     const needed = field === "bn254-scalar" ? { field, k, ceremony } : { field, k };
     const name = Object.values(needed).join("-");
-    this.onStage("keys");
+    this.onStage?.("keys");
     const kept = await cached(name);
     const make = async (/** @type {Bytes} */ file) => {
       /** @type {{ keyDigest: string, computed?: Bytes }} */
-      const { keyDigest, computed = file } = await this.call("keys", file, verifyingKey);
+      const { keyDigest, computed = file } = await this.call("keys", file, verifyingKey).catch(naming(file, /^ceremony\./));
       if (computed !== kept) await keep(name, computed);
-      return { k, keyDigest, threads };
+      if (!key || key === keyDigest) return { k, keyDigest };
+      const message = `the circuit's verifying key is ${keyDigest}, but \`key\` is ${key}: check the component and \`params\``;
+      throw new AureoleError({ code: "circuit.key_mismatch", message });
     };
     const afresh = async () => make(await setup(needed, this.ended));
     // A cached file that is refused was damaged.
@@ -127,6 +155,8 @@ export class Circuit {
       if (!Number.isSafeInteger(value) || value < 1) throw new TypeError(`\`${name}\` must be a whole number above 0`);
     }
     this.#plan = plan;
+    /** @type {Mode} */
+    this.mode = { threads: threadsOf(plan.limits.threads) };
   }
 
   /**
@@ -136,18 +166,34 @@ export class Circuit {
    * @param {(running: Running) => Promise<T>} work
    */
   inTurn({ signal, onProgress }, work) {
-    const turn = this.#last.then(() => {
-      this.#closing.signal.throwIfAborted();
-      signal?.throwIfAborted();
-      if (!this.#running || this.#running.ended.aborted) this.#running = new Running(this.#plan);
-      const running = this.#running;
-      running.onStage = (stage) => onProgress?.({ stage });
-      const cancel = () => running.end(signal?.reason);
-      signal?.addEventListener("abort", cancel);
-      return unless(work(running), running.ended).finally(() => signal?.removeEventListener("abort", cancel));
+    const turn = this.#last.then(async () => {
+      for (;;) {
+        this.#closing.signal.throwIfAborted();
+        signal?.throwIfAborted();
+        const running = this.#session();
+        running.onStage = (stage) => onProgress?.({ stage });
+        const cancel = () => running.end(signal?.reason);
+        signal?.addEventListener("abort", cancel);
+        try {
+          return await unless(work(running), running.ended);
+        } catch (error) {
+          if (!running.fallback()) throw error;
+        } finally {
+          running.onStage = undefined;
+          signal?.removeEventListener("abort", cancel);
+        }
+      }
     });
     this.#last = turn.catch(() => {});
     return unless(turn, signal);
+  }
+
+  #session() {
+    if (this.#running && !this.#running.ended.aborted) return this.#running;
+    this.mode = this.#running?.fallback() ?? this.mode;
+    this.#running = new Running(this.#plan, this.mode);
+    dropped.register(this, this.#running, this.#running);
+    return this.#running;
   }
 
   close() {

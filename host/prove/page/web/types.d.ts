@@ -4,7 +4,7 @@ export type Source = string | URL | ArrayBuffer | ArrayBufferView | Blob | Respo
 /** A JSON document: as a value, as text, or as the text's bytes in UTF-8. Give large numbers as bigints or strings. */
 export type Json = object | string;
 
-/** `load` passes the first three stages, and `prove` the others. After a cancelled call, the next one passes all. */
+/** `load` passes the first three stages, and `prove` the others. After a cancelled call or a failed thread, all are passed again. */
 export type Stage = "load" | "circuit" | "keys" | "witness" | "check" | "prove" | "verify";
 
 export interface CallOptions {
@@ -15,13 +15,15 @@ export interface CallOptions {
 }
 
 export interface Limits {
-  /** By default one for each core, up to 8. A page without COOP and COEP always has one. */
+  /** By default one for each core, up to 8. A page without COOP and COEP has one, and so has a prover whose threads failed. */
   threads?: number;
   /** The time for one call of the plugin: 120,000 by default. */
   pluginTimeoutMs?: number;
   /** The plugin's memory: 1,024 by default. */
   pluginMemoryMiB?: number;
-  /** Your own copy of `worker.js`, for a page that would start it from a blob and whose policy forbids that. */
+  /** A folder with your copy of the package's `worker.js`, `*.bin`, `*.params` and `*.wasm`. In Node, it may be a path. */
+  filesUrl?: string | URL;
+  /** Your own copy of `worker.js` alone, in a browser. */
   workerUrl?: string | URL;
 }
 
@@ -38,6 +40,8 @@ export interface Needed {
 export interface Options extends CallOptions, Limits {
   /** The component's SHA-256 in hex. Any other component is refused. */
   digest: string;
+  /** The digest of the verifying key that your verifier expects. A circuit with another key is refused. */
+  key?: string;
   /** The plugin's parameters, such as `{ depth: 20 }`. Without them, the plugin's defaults count. */
   params?: Json;
   /** The file of public parameters. It is read only if neither the package nor the cache has them. */
@@ -60,7 +64,7 @@ export interface Prover {
   readonly k: number;
   /** The verifying key's digest, which is the same as on a node. */
   readonly keyDigest: string;
-  /** The number of threads that make a proof. */
+  /** The number of threads that make a proof. It becomes 1 if threads fail. */
   readonly threads: number;
   /** Makes a proof and verifies it. Returns the text of the proof file. */
   prove(input: Json, options?: CallOptions): Promise<string>;
@@ -74,7 +78,7 @@ export interface Prover {
 
 /** A refusal. It never has a value of the input, unless the plugin's own message does. */
 export class AureoleError extends Error {
-  /** The code that a node would give, such as `input.schema` or `witness.unsatisfied`. */
+  /** The code that a node would give, such as `input.schema` or `witness.unsatisfied`; or `file.load` for a failed download. */
   readonly code: string;
   /** A JSON pointer to the wrong value in the input or the parameters. */
   readonly path?: string;

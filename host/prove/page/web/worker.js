@@ -22,6 +22,8 @@
   const MEMORY_IMPORT = encode("\x03env\x06memory\x02\x03");
   /** 2 GiB, as the modules are linked. */
   const PAGES_MAX = 32768;
+  /** A browser reserves all of a shared memory. It gets 64 MiB, 16 KiB for each row, and 4 MiB for each thread. */
+  const sharedPages = (/** @type {number} */ k, /** @type {number} */ threads) => Math.min(1024 + Math.ceil(2 ** k / 4) + 64 * threads, PAGES_MAX);
   /** `getRandomValues` fills no more at once, and no shared memory. */
   const RANDOM_BYTES_MAX = 65536;
   /** The level of a panic's message in a plugin's log, and how many of its bytes are kept. */
@@ -90,19 +92,38 @@
     };
   }
 
+  /** @param {Bytes} packed */
+  async function inflate(packed) {
+    // Node has these streams too, but takes a tenth of a second to load them.
+    const stream = node ? undefined : new Blob([packed]).stream().pipeThrough(new DecompressionStream("deflate"));
+    try {
+      return node?.getBuiltinModule("node:zlib").inflateSync(packed) ?? new Uint8Array(await new Response(stream).arrayBuffer());
+    } catch {
+      throw new Refusal(JSON.stringify({ code: "file.load", message: "a module of the package is damaged: copy its files again" }));
+    }
+  }
+
+  /** @type {(initial: number, maximum: number, shared: boolean) => WebAssembly.Memory} */
+  function allocate(initial, maximum, shared) {
+    try {
+      return new WebAssembly.Memory({ initial, maximum, shared });
+    } catch (error) {
+      if (shared || maximum < 2 * initial) throw error;
+      return allocate(initial, maximum >> 1, shared);
+    }
+  }
+
   /**
    * Without threads the module is changed to take an unshared memory, which every page may have.
    * @param {Bytes} packed
    * @param {boolean} shared
    */
-  async function unpack(packed, shared) {
-    // Node has these streams too, but takes a tenth of a second to load them.
-    const inflate = () => new Response(new Blob([packed]).stream().pipeThrough(new DecompressionStream("deflate"))).arrayBuffer();
-    const bytes = node?.getBuiltinModule("node:zlib").inflateSync(packed) ?? new Uint8Array(await inflate());
+  async function unpack(packed, shared, pages = PAGES_MAX) {
+    const bytes = await inflate(packed);
     const end = bytes.findIndex((_, at) => MEMORY_IMPORT.every((byte, i) => bytes[at + i] === byte)) + MEMORY_IMPORT.length;
     if (!shared) bytes[end - 1] = 1;
     // The initial size follows the flags, in one byte.
-    const memory = new WebAssembly.Memory({ initial: bytes[end], maximum: PAGES_MAX, shared });
+    const memory = allocate(bytes[end], pages, shared);
     return { module: await WebAssembly.compile(/** @type {Bytes} */ (bytes)), memory };
   }
 
@@ -201,6 +222,7 @@
 
   /** What the page may ask. */
   const verbs = {
+    ready: () => true,
     /** @type {(packed: Bytes, opening: Part[], params: Part[]) => Promise<object>} */
     async describe(packed, opening, params) {
       sandbox = start(await unpack(packed, false), forSandbox);
@@ -209,10 +231,11 @@
       });
       return { ...JSON.parse(text(withPlugin("describe")[0])), ceremony: text(sandbox("params", ...params)[0]) };
     },
-    /** @type {(packed: Bytes, threads: number, writesFiles: boolean) => Promise<number>} */
-    async circuit(packed, threads, writesFiles) {
+    /** @type {(packed: Bytes, threads: number, writesFiles: boolean, allMemory?: boolean) => Promise<number>} */
+    async circuit(packed, threads, writesFiles, allMemory) {
       const [circuit, k] = withPlugin("circuit");
-      prover = start(await unpack(packed, threads > 1), forProver);
+      const pages = threads > 1 && !allMemory ? sharedPages(Number(text(k)), threads) : PAGES_MAX;
+      prover = start(await unpack(packed, threads > 1, pages), forProver);
       prover("open", circuit, threads);
       if (writesFiles) sandbox("keep", circuit);
       return Number(text(k));
@@ -241,6 +264,7 @@
     thread: (module, memory, id, argument) => link(module, { memory, ...wasi(memory) }).wasi_thread_start(id, argument),
   };
 
+  /** @type {EventTarget} */ (port).addEventListener("messageerror", () => port.postMessage({ crash: "messageerror" }));
   /** @type {EventTarget} */ (port).addEventListener("message", async (event) => {
     const [verb, ...rest] = /** @type {MessageEvent<[keyof typeof verbs, ...unknown[]]>} */ (event).data;
     try {

@@ -19,12 +19,13 @@ use runner::Runner;
 const THREADS: &str = "RUST_TEST_THREADS";
 
 /// What only the long tests need.
-const FOR_LONG: [Need; 5] = [
+const FOR_LONG: [Need; 6] = [
     Need::Arm,
     Need::Container,
     Need::Generator,
     Need::Go,
     Need::Schemathesis,
+    Need::WebKit,
 ];
 
 /// Makes cargo build the benches of `tests/bench/node` and the programs of `tests/src/bin`, which no test starts.

@@ -9,19 +9,21 @@ const node = typeof globalThis.process?.getBuiltinModule === "function" ? global
 /** The empty element of the page that takes a proof file. */
 const PLACE = '<script type="text/plain" id="proof">';
 
-/** @type {Promise<Uint8Array> | undefined} */
-let packed;
-/** @type {string | undefined} The worker's script, where it cannot start from its own file. */
-let source;
+/** @type {Record<string, () => Promise<Uint8Array>>} The files that inline.js has as a module. */
+export const inlined = {};
+/** @type {Map<string, Promise<Uint8Array>>} */
+const loaded = new Map();
+/** @type {{ createScriptURL(url: string): string } | undefined} */
+let policy;
 
 /**
- * For inline.js.
+ * Takes these bytes in place of the package's files.
  * @param {Uint8Array} module
  * @param {Uint8Array} worker
  */
 export function useFiles(module, worker) {
-  packed = Promise.resolve(module);
-  source = new TextDecoder().decode(worker);
+  Object.assign(inlined, { "verifier.bin": async () => module, "worker.js": async () => worker });
+  loaded.clear();
 }
 
 /**
@@ -30,30 +32,16 @@ export function useFiles(module, worker) {
  * @returns {Promise<Verdict>}
  */
 export async function verify(file, options = {}) {
-  const { signal, published, maxWork, ...wanted } = options;
+  const { signal, published, maxWork, filesUrl, ...wanted } = options;
   if (maxWork !== undefined && !(maxWork > 0)) throw new TypeError("`maxWork` must be a number of seconds above 0");
   const recipient = [
     recipientOf(wanted),
     published === undefined ? null : new TextDecoder().decode(await bytesOf(published)),
     maxWork && Math.min(Math.ceil(maxWork), Number.MAX_SAFE_INTEGER),
   ];
-  packed ??= load().catch((error) => {
-    packed = undefined;
-    throw error;
-  });
-  const job = { packed: await packed, recipient, file: await bytesOf(file) };
-  signal?.throwIfAborted();
-  let stop = () => {};
-  /** @type {Promise<Answer>} */
-  const answered = new Promise((resolve, reject) => {
-    const [terminate, abort] = [start(job, resolve, reject), () => reject(signal?.reason)];
-    signal?.addEventListener("abort", abort);
-    stop = () => {
-      signal?.removeEventListener("abort", abort);
-      terminate();
-    };
-  });
-  const answer = await answered.finally(stop);
+  if (!node && !globalThis.Worker) throw new Error("no worker can start here: verify in a page, or in an extension's offscreen document");
+  const job = { packed: await own("verifier.bin", filesUrl), recipient, file: await bytesOf(file) };
+  const answer = await (node ? run(new TextDecoder().decode(await own("worker.js", filesUrl)), job, signal) : inBrowser(filesUrl, job, signal));
   if ("error" in answer) {
     throw new Error(answer.error + (answer.work ? `: if you expect so large a circuit, pass maxWork: ${answer.work}` : ""));
   }
@@ -74,11 +62,11 @@ export function selfVerifyingPage(page, file) {
 
 /**
  * A misspelt option would switch a check off, so it is an error.
- * @param {Omit<Options, "signal" | "published" | "maxWork">} options
+ * @param {Omit<Options, "signal" | "published" | "maxWork" | "filesUrl">} options
  */
 function recipientOf({ key, expect = {}, ceremonies, logKeys, ...other }) {
   const [unknown] = Object.keys(other);
-  if (unknown) throw new TypeError(`unknown option \`${unknown}\`: use key, expect, published, ceremonies, logKeys, maxWork or signal`);
+  if (unknown) throw new TypeError(`unknown option \`${unknown}\`: use key, expect, published, ceremonies, logKeys, maxWork, filesUrl or signal`);
   if (Object.prototype.toString.call(expect) !== "[object Object]") {
     throw new TypeError("`expect` must be an object, such as { lo: 18 }");
   }
@@ -93,49 +81,102 @@ function recipientOf({ key, expect = {}, ceremonies, logKeys, ...other }) {
 
 /** @param {ProofFile} file */
 async function bytesOf(file) {
-  if (file instanceof Blob) return new Uint8Array(await file.arrayBuffer());
-  if (file instanceof ArrayBuffer) return new Uint8Array(file);
+  // `instanceof` would not know a value from a frame or from jsdom.
+  const kind = Object.prototype.toString.call(file).slice(8, -1);
+  if (kind === "Blob" || kind === "File") return new Uint8Array(await /** @type {Blob} */ (file).arrayBuffer());
+  if (kind === "ArrayBuffer") return new Uint8Array(/** @type {ArrayBuffer} */ (file));
   if (ArrayBuffer.isView(file)) return new Uint8Array(file.buffer, file.byteOffset, file.byteLength);
   return new TextEncoder().encode(typeof file === "string" ? file : JSON.stringify(file));
 }
 
-async function load() {
-  const url = new URL("./verifier.bin", import.meta.url);
-  if (node) return node.getBuiltinModule("node:fs/promises").readFile(url);
-  // Browsers start no worker from another origin, such as a CDN.
-  if (globalThis.location && url.origin !== location.origin) source = await (await get(new URL("./worker.js", import.meta.url))).text();
-  return new Uint8Array(await (await get(url)).arrayBuffer());
+/** @type {(name: string, folder: Options["filesUrl"]) => string} */
+function urlOf(name, folder) {
+  if (folder) return String(folder).replace(/\/?$/, `/${name}`);
+  // Some bundlers copy a file that they see in `new URL`. Only the worker may need that.
+  const worker = new URL("./worker.js", import.meta.url);
+  return String(name === "worker.js" ? worker : new URL(name, worker));
 }
 
-/** @param {URL} url */
-async function get(url) {
+/** @type {(name: string, folder: Options["filesUrl"]) => Promise<Uint8Array>} Loads a file of this package, once. */
+function own(name, folder) {
+  const url = folder || !(name in inlined) ? urlOf(name, folder) : undefined;
+  const key = url ?? `${name} from the bundle`;
+  const bytes = loaded.get(key) ?? (url ? read(url) : inlined[name]());
+  loaded.set(key, bytes);
+  return bytes.catch((error) => {
+    loaded.delete(key);
+    throw new Error(`could not load ${key}: ${error.message}`);
+  });
+}
+
+/** @param {string} url */
+async function read(url) {
+  if (node && !/^https?:/i.test(url)) return node.getBuiltinModule("node:fs/promises").readFile(url.startsWith("file:") ? new URL(url) : url);
   const response = await fetch(url);
-  if (!response.ok) throw new Error(`could not load ${url}: status ${response.status}`);
-  return response;
+  if (!response.ok) throw new Error(`status ${response.status}`);
+  const bytes = new Uint8Array(await response.arrayBuffer());
+  // Many servers return index.html for a missing file.
+  if (/^\s*</.test(new TextDecoder().decode(bytes.subarray(0, 64)))) throw new Error("the server returned HTML");
+  return bytes;
+}
+
+/** @type {(folder: Options["filesUrl"], job: object, signal?: AbortSignal) => Promise<Answer>} */
+async function inBrowser(folder, job, signal) {
+  const file = async () => run(urlOf("worker.js", folder), job, signal);
+  const blob = async () => {
+    const url = URL.createObjectURL(new Blob([(await own("worker.js", folder)).slice()], { type: "text/javascript" }));
+    return run(url, job, signal).finally(() => URL.revokeObjectURL(url));
+  };
+  const failures = [];
+  // A policy may forbid the blob. The file may be on another origin or lack a header, and a bundle may not have it.
+  for (const way of "worker.js" in inlined && !folder ? [blob, file] : [file, blob]) {
+    try {
+      return await way();
+    } catch (error) {
+      signal?.throwIfAborted();
+      failures.push(Object(error).message);
+    }
+  }
+  const advice = "allow `worker-src blob:`, or pass a folder of your site with the package's files as `filesUrl`";
+  throw new Error(`worker.js did not start (${failures.join("; ")}): ${advice}`);
 }
 
 /**
- * Starts a worker on the job, and returns the function that stops it.
+ * Runs the job in a new worker.
+ * @param {string} script Its address, or in Node its text.
  * @param {object} job
- * @param {(answer: Answer) => void} resolve
- * @param {(error: Error) => void} reject
- * @returns {() => void}
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Answer>}
  */
-function start(job, resolve, reject) {
-  if (node) {
-    const threads = node.getBuiltinModule("node:worker_threads");
-    // Flags such as --input-type are for the main script only.
-    const thread = new threads.Worker(source ?? new URL("./worker.js", import.meta.url), { execArgv: [], eval: Boolean(source) });
-    thread.on("message", resolve).on("error", reject).postMessage(job);
-    return () => thread.terminate();
-  }
-  const blob = source && URL.createObjectURL(new Blob([source], { type: "text/javascript" }));
-  const worker = blob ? new Worker(blob) : new Worker(new URL("./worker.js", import.meta.url));
-  worker.onmessage = (event) => resolve(event.data);
-  worker.onerror = (event) => reject(new Error(event.message ?? "the verifier's worker could not start"));
-  worker.postMessage(job);
-  return () => {
+async function run(script, job, signal) {
+  signal?.throwIfAborted();
+  // Flags such as --input-type are for the main script only.
+  const worker = node ? new (node.getBuiltinModule("node:worker_threads").Worker)(script, { execArgv: [], eval: true }) : construct(script);
+  let abort = () => {};
+  return new Promise((resolve, reject) => {
+    abort = () => reject(signal?.reason);
+    signal?.addEventListener("abort", abort);
+    if ("on" in worker) return worker.on("message", resolve).on("error", reject).postMessage(job);
+    worker.onmessage = (event) => resolve(event.data);
+    worker.onerror = (event) => {
+      event.preventDefault();
+      reject(new Error(`${script}: ${event.message ?? "missing, or refused by the page's headers"}`));
+    };
+    worker.postMessage(job);
+  }).finally(() => {
+    signal?.removeEventListener("abort", abort);
     worker.terminate();
-    if (blob) URL.revokeObjectURL(blob);
-  };
+  });
+}
+
+/** @param {string} url */
+function construct(url) {
+  try {
+    return new Worker(url);
+  } catch (error) {
+    // The page may require Trusted Types.
+    if (error instanceof TypeError) policy ??= Object(globalThis).trustedTypes?.createPolicy("aureole-verify", { createScriptURL: String });
+    if (!policy) throw error;
+    return new Worker(policy.createScriptURL(url));
+  }
 }

@@ -1,10 +1,12 @@
-// The entry for esbuild, which copies no file that `new URL` names: both files go into the bundle.
-// package.json tells esbuild from Vite and webpack, which set the condition `development` or `production`.
+// The entry for an import by the package's name. Every bundler follows `import()`, but only some copy other files.
 
-import { useFiles } from "./index.js";
-import module from "./verifier.bin" with { type: "bytes" };
-import worker from "./worker.js" with { type: "bytes" };
+import { inlined } from "./index.js";
 
-useFiles(module, worker);
+for (const name of ["verifier.bin", "worker.js"]) {
+  inlined[name] = async () => {
+    const text = atob((await import("./embedded/files.js")).default[name]);
+    return new Uint8Array(text.length).map((_, at) => text.charCodeAt(at));
+  };
+}
 
-export { selfVerifyingPage, verify } from "./index.js";
+export { selfVerifyingPage, useFiles, verify } from "./index.js";

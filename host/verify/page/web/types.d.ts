@@ -16,6 +16,8 @@ export interface Options {
   ceremonies?: string[];
   /** Keys of the log of proofs. With any, the file needs a receipt that one of them signed. */
   logKeys?: string[];
+  /** A folder with your copy of the package's `worker.js` and `verifier.bin`. In Node, it may be a path. */
+  filesUrl?: string | URL;
   /** Stops the work. */
   signal?: AbortSignal;
 }

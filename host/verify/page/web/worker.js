@@ -20,7 +20,7 @@ const NOT_SUPPORTED = 52;
  */
 async function unpack(packed) {
   const stream = new Blob([packed]).stream().pipeThrough(new DecompressionStream("deflate"));
-  const rest = await new Response(stream).arrayBuffer();
+  const rest = await new Response(stream).arrayBuffer().catch(() => Promise.reject(`verifier.bin is damaged, and has ${packed.length} bytes`));
   const offset = new DataView(rest).getUint32(0, true);
   const module = new Uint8Array(rest.byteLength - 4 + TABLE_BYTES);
   module.set(new Uint8Array(rest, 4, offset));

@@ -4,9 +4,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { readFile, writeFileSync } from "node:fs";
+import { readFile, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { createRequire } from "node:module";
+import { gzipSync } from "node:zlib";
 
 const [executablePath, tools, folder] = process.argv.slice(2);
 process.chdir(folder);
@@ -30,6 +31,7 @@ for (const name of ["own", "cdn", "index", "esm", "iife"]) writeFileSync(`${name
 for (const format of ["esm", "iife"]) {
   execFileSync(`${tools}/node_modules/.bin/esbuild`, ["index.js", "--bundle", `--format=${format}`, `--outfile=${format}.js`]);
 }
+assert(gzipSync(readFileSync("esm.js")).length <= 1_000_000);
 execFileSync(`${tools}/node_modules/.bin/vite`, ["build", "--base=./", "--outDir=vite"]);
 
 const { chromium } = createRequire(`${tools}/package.json`)("playwright-core");
