@@ -2,21 +2,9 @@
 
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
-import { gzipSync } from "node:zlib";
-import { bundled, CHECKOUT, chromium, digestOf, example, ISOLATED, serve, tool } from "./kit.mjs";
+import { bundled, CHECKOUT, digestOf, example } from "./kit.mjs";
 import { timed } from "./timed.mjs";
-
-async function inChromium(job) {
-  const [site, browser] = [await serve(".", job.threads > 1 ? ISOLATED : {}), await chromium()];
-  const [page] = browser.pages();
-  await page.goto(`${site.url}/empty.html`);
-  // The browser's own start must not count.
-  await page.waitForTimeout(2000);
-  const seconds = await page.evaluate(async (job) => (await import("./timed.mjs")).timed(job), job);
-  await browser.close();
-  const files = [...new Set(site.requests)].filter((path) => !/\.(mjs|html|ico)$/.test(path));
-  return { seconds, download_mb: files.reduce((sum, path) => sum + gzipSync(readFileSync(`.${path}`), { level: 9 }).length, 0) / 1e6 };
-}
+import { inChromium, prepare } from "./visit.mjs";
 
 if (process.argv[2]) {
   const job = JSON.parse(process.argv[2]);
@@ -26,9 +14,7 @@ if (process.argv[2]) {
   process.exit();
 }
 
-writeFileSync("empty.html", "");
-writeFileSync("entry.js", 'export { Group, Identity, generateProof } from "@semaphore-protocol/core";');
-tool("esbuild", "entry.js", "--bundle", "--minify", "--format=esm", "--outfile=semaphore.js");
+prepare();
 copyFileSync(`${CHECKOUT}/tests/midnight/requests/zswap-output.bin`, "output.bin");
 
 const least = {};

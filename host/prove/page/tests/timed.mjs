@@ -7,8 +7,8 @@ const read = async (name) =>
   new Uint8Array(inNode ? process.getBuiltinModule("node:fs").readFileSync(name) : await (await fetch(name)).arrayBuffer());
 const wallet = async () => [preimageOf(await read("output.bin")), keysFrom((name) => read(`midnight/${name}`))];
 
-async function member({ name, digest, input, threads }) {
-  const { load } = await import("./node_modules/aureole-prove/index.js");
+async function member({ name, digest, input, threads, entry = "./node_modules/aureole-prove/index.js" }) {
+  const { load } = await import(entry);
   const prover = await load(`${name}.wasm`, { digest, params: { depth: 20 }, setup: "setup", threads });
   return () => prover.prove(input);
 }

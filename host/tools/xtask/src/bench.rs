@@ -32,7 +32,7 @@ pub(crate) struct Options {
     /// Run fewer rounds of the platform's benches, for at most five minutes after building, and write no page
     #[arg(long, conflicts_with = "verb")]
     quick: bool,
-    /// The default ceremony's file for 2^11 rows, without which `browser` leaves out `member-evm`
+    /// The default ceremony's file for 2^11 rows, without which `browser` and `ordinary-page` leave out `member-evm`
     #[arg(long, value_name = "FILE", global = true)]
     setup: Option<PathBuf>,
 }

@@ -1,4 +1,4 @@
-//! `cargo xtask bench browser`: installs the npm package beside its peers.
+//! `cargo xtask bench browser` and `ordinary-page`: install the npm package beside its peers.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -8,7 +8,7 @@ use std::process::Command;
 use aureole_servers::Need;
 
 use crate::modules::{self, Part};
-use crate::tools;
+use crate::{shell, tools};
 
 const PEERS: [&str; 3] = [
     "@semaphore-protocol/core@4.14.2",
@@ -21,10 +21,28 @@ const MIDNIGHT_KEYS: &str = "target/midnight/bench";
 
 /// Returns the command that measures. `setup` is the absolute path of the ceremony's file.
 pub(super) fn program(workspace: &Path, setup: Option<&Path>) -> anyhow::Result<Command> {
+    let package = modules::build(workspace, &[Part::Prover])?.join(Part::Prover.folder());
+    script(workspace, &package, setup, "bench.mjs")
+}
+
+/// The same for the ordinary page. It has the committed modules, which are those that users get.
+pub(super) fn ordinary_page(workspace: &Path, setup: Option<&Path>) -> anyhow::Result<Command> {
+    let package = workspace.join(Part::Prover.folder());
+    let measure = script(workspace, &package, setup, "ordinary.mjs")?;
+    let mut embed = Command::new(Need::Node.require()?);
+    shell::run(embed.arg("embed.mjs").current_dir(package))?;
+    Ok(measure)
+}
+
+fn script(
+    workspace: &Path,
+    package: &Path,
+    setup: Option<&Path>,
+    file: &str,
+) -> anyhow::Result<Command> {
     let folder = workspace.join("target/tools/browser-peers");
     tools::install(&[Need::Browser]);
     tools::npm(&folder, &PEERS)?;
-    let package = modules::build(workspace, &[Part::Prover])?.join(Part::Prover.folder());
     for script in fs::read_dir(workspace.join("host/prove/page/tests"))? {
         let script = script?;
         fs::copy(script.path(), folder.join(script.file_name()))?;
@@ -32,7 +50,7 @@ pub(super) fn program(workspace: &Path, setup: Option<&Path>) -> anyhow::Result<
     let keys = workspace.join(MIDNIGHT_KEYS);
     let has_keys = keys.join("zswap-output.prover").is_file();
     for (name, given) in [
-        ("node_modules/aureole-prove", Some(&*package)),
+        ("node_modules/aureole-prove", Some(package)),
         ("setup", setup),
         ("midnight", has_keys.then_some(&*keys)),
     ] {
@@ -48,6 +66,6 @@ pub(super) fn program(workspace: &Path, setup: Option<&Path>) -> anyhow::Result<
     node.env("BROWSER", Need::Browser.require()?)
         .env("TOOLS", Need::Browser.folder());
     node.env("CHECKOUT", workspace);
-    node.arg("bench.mjs").current_dir(folder);
+    node.arg(file).current_dir(folder);
     Ok(node)
 }

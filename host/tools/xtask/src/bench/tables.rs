@@ -42,6 +42,8 @@ pub(super) enum Table {
     },
     /// Time, memory and download of a proof in Chromium and Node, compared with Semaphore and Midnight's package
     Browser,
+    /// Time of a proof in a bundled page without special headers, compared with Semaphore on two cores
+    OrdinaryPage,
     /// Cost and wait of callers' proofs at gateways, compared with upstream's verifiers and with AUREOLE_RELEASED
     Verify {
         /// Requests over which a gateway's memory is measured; the other counts are parts of it
@@ -61,7 +63,7 @@ pub(super) enum Table {
 
 impl Table {
     /// `midnight` comes before `browser`, which uses its keys.
-    pub(super) fn all() -> [Self; 10] {
+    pub(super) fn all() -> [Self; 11] {
         let midnight = Self::Midnight {
             rounds: MIDNIGHT_ROUNDS,
             circuits: Vec::new(),
@@ -74,6 +76,7 @@ impl Table {
             Self::Mithril,
             midnight,
             Self::Browser,
+            Self::OrdinaryPage,
             Self::Verify {
                 requests: VERIFY_REQUESTS,
             },
@@ -83,7 +86,7 @@ impl Table {
         ]
     }
 
-    /// Builds and measures. `setup` is the ceremony's file for `browser`.
+    /// Builds and measures. `setup` is the ceremony's file for `member-evm`.
     pub(super) fn run(&self, workspace: &Path, setup: Option<&Path>) -> anyhow::Result<()> {
         let stamp = Stamp::now(workspace);
         let (table, line) = super::printed(&mut self.program(workspace, setup)?)?;
@@ -112,6 +115,7 @@ impl Table {
             Self::Mithril => ("mithril", "docs/library.md", targets::MITHRIL),
             Self::Midnight { .. } => ("midnight", "docs/midnight.md", targets::MIDNIGHT),
             Self::Browser => ("browser", provers::PAGE, targets::BROWSER),
+            Self::OrdinaryPage => ("ordinary-page", provers::PAGE, &[]),
             Self::Verify { .. } => ("verify", "docs/verifying-on-a-node.md", targets::VERIFY),
             Self::Sandbox => ("sandbox", provers::PAGE, targets::SANDBOX),
             Self::Task => ("task", provers::PAGE, targets::TASK),
@@ -154,6 +158,7 @@ impl Table {
                 )
             }
             Self::Browser => browser::program(workspace, setup)?,
+            Self::OrdinaryPage => browser::ordinary_page(workspace, setup)?,
             Self::Sandbox | Self::Task => large(&[self.place().0.to_owned()])?,
             Self::Large { rows } => large(rows)?,
         })
