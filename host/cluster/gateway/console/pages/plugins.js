@@ -57,7 +57,7 @@ const inspected = async (plugin, told, signal) => {
   stages(plugin, (task) => {
     now = STAGES_NOW[task.stage] ?? now;
     tell();
-  }, AbortSignal.any([signal, over.signal])).catch(() => {});
+  }, over.signal).catch(() => {});
   try {
     let found = plugin;
     while (found.state === "inspecting" && Date.now() - began < INSPECTION_MAX)
