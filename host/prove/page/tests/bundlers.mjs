@@ -43,7 +43,11 @@ function assertBundleWorks(folder, { url } = site) {
 }
 
 for (const version of [5, 6, 7, 8]) {
-  const imported = () => import(version === 8 ? require.resolve("vite") : `vite${version}`);
+  const imported = () => {
+    // Vite sets this variable, and its next run in this process would keep that mode.
+    Reflect.deleteProperty(process.env, "NODE_ENV");
+    return import(version === 8 ? require.resolve("vite") : `vite${version}`);
+  };
   const [outDir, common] = [`vite${version}`, { logLevel: "error", cacheDir: `node_modules/.vite${version}` }];
   test(`Vite ${version} in development`, async (t) => {
     const server = createServer().unref();
@@ -55,7 +59,7 @@ for (const version of [5, 6, 7, 8]) {
   });
   test(`a build of Vite ${version}, also inside the application's worker`, async () => {
     const build = { outDir, rollupOptions: { input: ["index.html", "outer.html"] } };
-    await (await imported()).build({ ...common, base: "./", build, worker: version < 8 ? { format: "es" } : {} });
+    await (await imported()).build({ ...common, base: "./", build });
     await assertWorks(`${strict.url}/${outDir}/index.html`);
     await assertWorks(`${site.url}/${outDir}/outer.html`);
   });

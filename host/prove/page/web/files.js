@@ -12,6 +12,9 @@ export const node = typeof globalThis.process?.getBuiltinModule === "function" ?
 /** @type {Record<string, () => Promise<Bytes>>} The files that inline.js has as modules. */
 export const inlined = {};
 
+/** @type {Record<string, URL>} The files that a bundler has copied for inline.js. */
+export const copied = {};
+
 /** @type {Map<string, Promise<Bytes>>} */
 const loaded = new Map();
 
@@ -65,6 +68,7 @@ export const naming = (file, codes) => (error) => {
 /** @type {(name: string, limits: Limits) => string} */
 export function urlOf(name, { filesUrl }) {
   if (filesUrl) return String(filesUrl).replace(/\/?$/, `/${name}`);
+  if (name in copied) return String(copied[name]);
   // Some bundlers copy a file that they see in `new URL`. Only the worker may need that.
   const worker = new URL("./worker.js", import.meta.url);
   return String(name === "worker.js" ? worker : new URL(name, worker));

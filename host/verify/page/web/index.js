@@ -11,6 +11,8 @@ const PLACE = '<script type="text/plain" id="proof">';
 
 /** @type {Record<string, () => Promise<Uint8Array>>} The files that inline.js has as a module. */
 export const inlined = {};
+/** @type {Record<string, URL>} The files that a bundler has copied for inline.js. */
+export const copied = {};
 /** @type {Map<string, Promise<Uint8Array>>} */
 const loaded = new Map();
 /** @type {{ createScriptURL(url: string): string } | undefined} */
@@ -92,6 +94,7 @@ async function bytesOf(file) {
 /** @type {(name: string, folder: Options["filesUrl"]) => string} */
 function urlOf(name, folder) {
   if (folder) return String(folder).replace(/\/?$/, `/${name}`);
+  if (name in copied) return String(copied[name]);
   // Some bundlers copy a file that they see in `new URL`. Only the worker may need that.
   const worker = new URL("./worker.js", import.meta.url);
   return String(name === "worker.js" ? worker : new URL(name, worker));
