@@ -9,7 +9,8 @@ updates:
     groups:
       actions: {patterns: ["*"]}
   - package-ecosystem: cargo
-    directory: /
+    # The program contains the plugin zkir, which has a lock file of its own.
+    directories: [/, /plugins/zkir]
     schedule: {interval: weekly}
     cooldown: {default-days: 7}
     groups:
