@@ -2,23 +2,11 @@
 
 use std::{env, fmt::Write as _, fs, io, path::Path};
 
-/// Each source's name in the command, and its path from this folder.
-const SOURCES: [(&str, &str); 14] = [
-    ("ir/src", "../../../plugins/ir/src"),
-    ("kernels/build.rs", "../kernels/build.rs"),
-    ("kernels/src", "../kernels/src"),
-    ("plonk/src", "../plonk/src"),
-    ("openings/src", "../openings/src"),
-    ("halo2_proofs", "../halo2/src"),
-    ("halo2_gadgets", "hooks"),
-    ("halo2-axiom", "../halo2-axiom/src"),
-    ("halo2-base", "halo2-base"),
-    ("midnight-proofs", "midnight-proofs"),
-    ("midnight-proofs/system.rs", "../midnight/src/system.rs"),
-    ("edits", "edits"),
-    ("licences/LICENSE-APACHE", "../../../LICENSE-APACHE"),
-    ("licences/LICENSE-MIT", "../../../LICENSE-MIT"),
-];
+/// A line has a source's name in the command, and its path from this folder.
+const SOURCES: &str = include_str!("sources.txt");
+
+/// Only the published crate has this folder. `cargo xtask release` copies the sources of other folders into it.
+const PACKED: &str = "packed";
 
 /// Tests, and what only the libraries compile.
 fn is_left_out(name: &str) -> bool {
@@ -50,7 +38,12 @@ fn list(name: &str, path: &Path, out: &mut String) -> io::Result<()> {
 fn main() -> io::Result<()> {
     let folder = |variable| env::var_os(variable).ok_or(io::ErrorKind::NotFound);
     let (here, mut out) = (folder("CARGO_MANIFEST_DIR")?, String::new());
-    for (name, path) in SOURCES {
+    let is_packed = Path::new(&here).join(PACKED).is_dir();
+    for (name, path) in SOURCES.lines().filter_map(|line| line.split_once(' ')) {
+        let path = match is_packed && path.starts_with("../") {
+            true => format!("{PACKED}/{name}"),
+            false => path.to_owned(),
+        };
         println!("cargo::rerun-if-changed={path}");
         list(name, &Path::new(&here).join(path), &mut out)?;
     }
