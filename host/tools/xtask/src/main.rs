@@ -74,7 +74,7 @@ enum Verb {
         /// Only these parts [default: all]
         parts: Vec<modules::Part>,
     },
-    /// Build that WebAssembly, and replace the committed modules with it
+    /// Renew the committed WebAssembly, pack all that users install into target/dist, and try it
     Release(release::Options),
     /// Generate the protobuf code and the SDK's bindings
     Codegen {

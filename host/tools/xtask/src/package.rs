@@ -2,9 +2,12 @@
 //! client, with checksums. All have the same stripped binary.
 //!
 //! The binary must run on this machine, because it writes its own man pages and completions.
+//! Only `cargo xtask release` packs the [`crates`] and the [`npm`] packages.
 
+pub(crate) mod crates;
 mod deb;
 mod licences;
+pub(crate) mod npm;
 mod program;
 mod tarball;
 mod wheel;
@@ -21,15 +24,24 @@ use crate::shell;
 /// What time the files of packages have, so that the same binary gives the same packages.
 const EPOCH: &str = "SOURCE_DATE_EPOCH";
 
+/// The version of the sources, and so of every package.
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// Our own licence is one of these, as the user chooses.
+const OWN_LICENCES: [&str; 2] = ["LICENSE-APACHE", "LICENSE-MIT"];
+
+/// The file that lists the packages' digests.
+pub(crate) const CHECKSUMS: &str = "SHA256SUMS";
+
 /// What is packaged, and where it goes.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
     /// The program to package [default: target/release/aureole, which is built first]
     #[arg(long, value_name = "FILE")]
-    binary: Option<PathBuf>,
+    pub(crate) binary: Option<PathBuf>,
     /// Folder for the packages [default: target/package]
     #[arg(long, value_name = "DIR")]
-    out: Option<PathBuf>,
+    pub(crate) out: Option<PathBuf>,
 }
 
 /// Builds the packages that this system can install.
@@ -62,12 +74,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         System::Linux { .. } => eprintln!("no .deb: this system has no dpkg-deb"),
         System::MacOs { .. } => {}
     }
-    packages.sort();
-    let sums = checksums(&out, &packages)?;
-    fs::write(out.join("SHA256SUMS"), &sums)?;
-    shell::step(&format!("in {}", out.display()));
-    print!("{sums}");
-    Ok(())
+    write_checksums(&out, packages)
 }
 
 /// What every package is made of.
@@ -95,8 +102,9 @@ impl Staging<'_> {
     }
 }
 
-/// The SHA-256 of each file, as `sha256sum --check` reads them.
-fn checksums(folder: &Path, files: &[String]) -> anyhow::Result<String> {
+/// Writes and prints the SHA-256 of each file, as `sha256sum --check` reads them.
+pub(crate) fn write_checksums(folder: &Path, mut files: Vec<String>) -> anyhow::Result<()> {
+    files.sort();
     let mut command = match cfg!(target_os = "macos") {
         true => Command::new("shasum"),
         false => Command::new("sha256sum"),
@@ -104,7 +112,17 @@ fn checksums(folder: &Path, files: &[String]) -> anyhow::Result<String> {
     if cfg!(target_os = "macos") {
         command.args(["-a", "256"]);
     }
-    shell::output(command.args(files).current_dir(folder))
+    let sums = shell::output(command.args(files).current_dir(folder))?;
+    fs::write(folder.join(CHECKSUMS), &sums)?;
+    shell::step(&format!("in {}", folder.display()));
+    print!("{sums}");
+    Ok(())
+}
+
+/// Unpacks a compressed tar file into a folder.
+fn unpack(file: &Path, folder: &Path) -> anyhow::Result<()> {
+    let mut tar = Command::new("tar");
+    shell::run(tar.arg("-xzf").arg(file).arg("-C").arg(folder))
 }
 
 /// Copies a file, or a folder with all that is in it, and makes the folders above it.

@@ -1,26 +1,122 @@
-//! `cargo xtask release`: makes the committed modules equal to what their sources give. No other command demands that.
+//! `cargo xtask release`: renews the committed modules, packs all that users install, and tries those packages.
+//!
+//! No other command demands that the modules equal what their sources give. This one publishes nothing.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use anyhow::ensure;
 
 use crate::modules::{self, Part};
+use crate::{package, shell};
 
-/// What to renew.
+/// The folder of the packages.
+const FOLDER: &str = "target/dist";
+
+/// What to renew, pack and try.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// Change nothing, and fail if a committed module is out of date
+    /// Fail if a committed module is out of date, and do not replace it
     #[arg(long)]
     check: bool,
-    /// Only these parts [default: all]
-    parts: Vec<Part>,
+    /// The program to pack [default: target/release/aureole, which is built first]
+    #[arg(long, value_name = "FILE")]
+    binary: Option<PathBuf>,
+    /// The repository's page on GitHub, to which the crates and the npm packages link
+    #[arg(long, value_name = "URL")]
+    repository: Option<String>,
+    /// Only these steps, keeping the other files of target/dist [default: all]
+    steps: Vec<Step>,
 }
 
-/// Builds the modules, and replaces the committed ones that differ.
+/// The steps, in the order in which they run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+enum Step {
+    /// Renew the first-party plugins
+    Plugins,
+    /// Renew the verifier for browsers and Node
+    Verifier,
+    /// Renew the prover for browsers and Node
+    Prover,
+    /// Pack the crates
+    Crates,
+    /// Pack the npm packages
+    Npm,
+    /// Pack the Helm chart
+    Chart,
+    /// Pack the program as a tarball, a .deb, and a wheel with the Python client
+    Program,
+    /// Install all packages outside the checkout, and use them
+    Try,
+}
+
+/// Runs the chosen steps.
 pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
-    let built = modules::build(workspace, &options.parts)?;
-    renew(workspace, &built, modules::files(workspace)?, options.check)
+    let wants = |step| options.steps.is_empty() || options.steps.contains(&step);
+    // The builds take an hour, so look for the tools first.
+    for (step, tool) in [
+        (Step::Npm, "npm"),
+        (Step::Chart, "helm"),
+        (Step::Program, "python3"),
+    ] {
+        let is_needed = wants(step) || wants(Step::Try);
+        ensure!(
+            !is_needed || shell::on_path(tool),
+            "`{tool}` is not on the PATH: install it, or name only the steps that you need (see --help)"
+        );
+    }
+    let parts = [
+        (Step::Plugins, Part::Plugins),
+        (Step::Verifier, Part::Verifier),
+        (Step::Prover, Part::Prover),
+    ];
+    let parts: Vec<_> = parts
+        .into_iter()
+        .filter_map(|(step, part)| wants(step).then_some(part))
+        .collect();
+    if !parts.is_empty() {
+        let built = modules::build(workspace, &parts)?;
+        renew(workspace, &built, modules::files(workspace)?, options.check)?;
+    }
+
+    let out = workspace.join(FOLDER);
+    if options.steps.is_empty() && out.exists() {
+        fs::remove_dir_all(&out)?;
+    }
+    fs::create_dir_all(&out)?;
+    let repository = options.repository.as_deref();
+    if wants(Step::Crates) {
+        package::crates::build(workspace, repository, &out)?;
+    }
+    if wants(Step::Npm) {
+        package::npm::build(workspace, repository, &out)?;
+    }
+    if wants(Step::Chart) {
+        shell::step("the chart");
+        let mut helm = Command::new("helm");
+        helm.args(["package", "deployments/helm/aureole", "--destination"]);
+        shell::run(helm.arg(&out).current_dir(workspace))?;
+    }
+    if wants(Step::Program) {
+        let (binary, out) = (options.binary.clone(), Some(out.clone()));
+        package::run(workspace, &package::Options { binary, out })?;
+    }
+    if [Step::Crates, Step::Npm, Step::Chart, Step::Program]
+        .into_iter()
+        .any(wants)
+    {
+        let mut files = Vec::new();
+        for entry in fs::read_dir(&out)? {
+            files.push(entry?.file_name().to_string_lossy().into_owned());
+        }
+        files.retain(|file| file != package::CHECKSUMS);
+        package::write_checksums(&out, files)?;
+    }
+    if wants(Step::Try) {
+        shell::run(Command::new(workspace.join("tests/packages/try.sh")).arg(&out))?;
+    }
+    Ok(())
 }
 
 fn renew(

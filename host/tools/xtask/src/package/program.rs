@@ -6,7 +6,7 @@ use std::process::Command;
 
 use anyhow::{Context as _, bail, ensure};
 
-use super::licences;
+use super::{OWN_LICENCES, VERSION, licences};
 use crate::shell;
 
 /// The shells that packages bring completions for, and the names by which these look for them.
@@ -15,9 +15,6 @@ pub(super) const COMPLETIONS: [(&str, &str); 3] = [
     ("zsh", "_aureole"),
     ("fish", "aureole.fish"),
 ];
-
-/// The program's own licence is one of these, as its user chooses.
-const OWN_LICENCES: [&str; 2] = ["LICENSE-APACHE", "LICENSE-MIT"];
 
 /// The libraries that a Linux program may ask for and still run everywhere: those of glibc and GCC, which
 /// the tag `manylinux` promises too. Each name ends where its version begins.
@@ -30,9 +27,6 @@ const LIBRARIES: [&str; 7] = [
     "librt.so.",
     "ld-linux-",
 ];
-
-/// The version of the sources, and so of every package.
-const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// What a version is, such as 2.34.
 pub(super) type Release = (u32, u32);
