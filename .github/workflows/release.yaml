@@ -1,11 +1,8 @@
-# A tag vX.Y.Z makes a release: the image, one for all roles, with a bill of materials and a provenance that
-# say what it was built of and by whom; tarballs, Debian packages and Python wheels (`cargo xtask package`), of
-# which those for Linux hold the image's binary; the chart, the plugin merkle, which test-services.sh
-# uploads, and checksums of all. The wheels go to PyPI as well.
+# A tag vX.Y.Z makes a release: the image, with its bill of materials and provenance; the packages of
+# `cargo xtask release`, which for Linux hold the image's binary; and the plugin merkle, which test-services.sh uploads.
+# The files that were tried go to GitHub's release, and then to crates.io, npm and PyPI.
 #
-# Variables of the repository: IMAGE, the image's name with its registry. Secrets: REGISTRY_USER and
-# REGISTRY_PASSWORD. PyPI's project `aureole` trusts this workflow in the environment `release`; no password is
-# kept for it. Register that name first: .github/RELEASING.md.
+# A registry that is not set up is skipped with a warning. .github/RELEASING.md lists the secrets and variables.
 name: release
 
 on:
@@ -42,7 +39,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: cargo xtask release --check
+      - run: cargo xtask release --check plugins verifier prover
 
   security:
     name: Audit
@@ -53,7 +50,7 @@ jobs:
       security-events: write
 
   image:
-    name: Push the image
+    name: Build the image and the packages
     needs: [ci, modules, security]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
@@ -63,8 +60,6 @@ jobs:
       # The attestations are signed as this workflow.
       id-token: write
       attestations: write
-    outputs:
-      digest: ${{ steps.push.outputs.digest }}
     env:
       IMAGE: ${{ vars.IMAGE }}
     steps:
@@ -78,16 +73,19 @@ jobs:
             echo "the tag is $GITHUB_REF_NAME, host/cli/Cargo.toml says $version" >&2
             exit 1
           fi
-          if [ -z "$IMAGE" ]; then
-            echo "the variable IMAGE does not say where the image goes" >&2
-            exit 1
-          fi
+      - name: Build without a registry
+        if: env.IMAGE == ''
+        run: |
+          echo "::warning::Skipped the image's registry, because IMAGE is not set. See .github/RELEASING.md."
+          docker build --file deployments/containers/Dockerfile --tag aureole .
       - name: Log in to the registry
+        if: env.IMAGE != ''
         env:
           REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
           REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
         run: printf '%s' "$REGISTRY_PASSWORD" | docker login --username "$REGISTRY_USER" --password-stdin "${IMAGE%%/*}"
       - name: Build and push
+        if: env.IMAGE != ''
         id: push
         run: |
           # The driver of this builder can attach attestations to what it pushes.
@@ -102,13 +100,15 @@ jobs:
             --tag "$IMAGE:${GITHUB_REF_NAME#v}" --metadata-file pushed.json --push .
           digest=$(jq --exit-status --raw-output '."containerimage.digest"' pushed.json)
           echo "digest=$digest" >> "$GITHUB_OUTPUT"
+          echo "image=$IMAGE@$digest" >> "$GITHUB_OUTPUT"
       - name: Build the plugins
         run: cargo xtask plugins
-      - name: What was pushed works in every role
+      - name: The image works in every role
         env:
-          DIGEST: ${{ steps.push.outputs.digest }}
-        run: AUREOLE_IMAGE="$IMAGE@$DIGEST" deployments/compose/try.sh
+          AUREOLE_IMAGE: ${{ steps.push.outputs.image || 'aureole' }}
+        run: deployments/compose/try.sh
       - name: Bill of materials
+        if: env.IMAGE != ''
         uses: anchore/sbom-action@e22c389904149dbc22b58101806040fa8d37a610 # v0.24.0
         with:
           image: ${{ vars.IMAGE }}@${{ steps.push.outputs.digest }}
@@ -119,6 +119,7 @@ jobs:
           upload-artifact: "false"
           upload-release-assets: "false"
       - name: Attest the bill of materials
+        if: env.IMAGE != ''
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
           subject-name: ${{ vars.IMAGE }}
@@ -127,6 +128,7 @@ jobs:
           push-to-registry: true
           create-storage-record: false
       - name: Attest the provenance
+        if: env.IMAGE != ''
         uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
         with:
           subject-name: ${{ vars.IMAGE }}
@@ -135,17 +137,20 @@ jobs:
           create-storage-record: false
       - name: What is published beside the image
         env:
-          DIGEST: ${{ steps.push.outputs.digest }}
+          AUREOLE_IMAGE: ${{ steps.push.outputs.image || 'aureole' }}
         run: |
           version=${GITHUB_REF_NAME#v}
-          container=$(docker create "$IMAGE@$DIGEST")
+          container=$(docker create "$AUREOLE_IMAGE")
           docker cp "$container:/usr/local/bin/aureole" aureole
           docker rm "$container"
-          cargo xtask package --binary ./aureole --out files
-          helm package deployments/helm/aureole --version "$version" --app-version "$version" --destination files
+          cargo xtask release crates npm chart program --binary ./aureole \
+            --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+          mv target/dist files
           cp target/plugins/merkle.wasm files/
-          mv aureole.spdx.json "files/aureole-$version.spdx.json"
-          echo "$IMAGE@$DIGEST" > files/image.txt
+          if [ -n "$IMAGE" ]; then
+            mv aureole.spdx.json "files/aureole-$version.spdx.json"
+            echo "$AUREOLE_IMAGE" > files/image.txt
+          fi
           cd files
           rm SHA256SUMS
           sha256sum -- * > SHA256SUMS
@@ -203,9 +208,28 @@ jobs:
           path: files
           if-no-files-found: error
 
+  try:
+    name: Install and use the packages
+    needs: image
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    permissions:
+      # The files of this run.
+      actions: read
+      contents: read
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - name: Take the files
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: gh run download "$GITHUB_RUN_ID" --repo "$GITHUB_REPOSITORY" --name files --dir files
+      - run: tests/packages/try.sh files
+
   publish:
     name: Publish
-    needs: [image, packages]
+    needs: [try, packages]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
@@ -235,23 +259,36 @@ jobs:
           gh release create "$GITHUB_REF_NAME" files/* --repo "$GITHUB_REPOSITORY" --verify-tag --generate-notes \
             --title "$GITHUB_REF_NAME"
 
-  index:
-    name: Publish the wheels
+  registries:
+    name: Publish to ${{ matrix.registry }}
     needs: publish
+    strategy:
+      fail-fast: false
+      matrix:
+        registry: [crates, npm, pypi]
     runs-on: ubuntu-24.04
-    timeout-minutes: 10
+    timeout-minutes: 30
     environment: release
     permissions:
+      # The files of this run.
       actions: read
-      # PyPI gives a key for some minutes to whom it sees to be this workflow.
+      contents: read
+      # PyPI gives this workflow a short-lived token.
       id-token: write
     steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
       - name: Take the files
         env:
           GH_TOKEN: ${{ github.token }}
-        run: gh run download "$GITHUB_RUN_ID" --repo "$GITHUB_REPOSITORY" --pattern 'files*' --dir parts
-      - name: Upload
         run: |
-          python3 -m venv tools
-          tools/bin/pip install --quiet twine==7.0.0
-          tools/bin/twine upload --non-interactive parts/*/*.whl
+          gh run download "$GITHUB_RUN_ID" --repo "$GITHUB_REPOSITORY" --pattern 'files*' --dir parts
+          cp parts/files-*/*.whl parts/files/
+      - name: Upload
+        env:
+          REGISTRY: ${{ matrix.registry }}
+          CARGO_REGISTRY_TOKEN: ${{ matrix.registry == 'crates' && secrets.CARGO_REGISTRY_TOKEN || '' }}
+          NPM_TOKEN: ${{ matrix.registry == 'npm' && secrets.NPM_TOKEN || '' }}
+          PYPI_TRUSTED_PUBLISHER: ${{ vars.PYPI_TRUSTED_PUBLISHER }}
+        run: .github/publish.sh "$REGISTRY" parts/files "${GITHUB_REF_NAME#v}"
