@@ -6,6 +6,7 @@ use anyhow::{Context as _, bail};
 use aureole_client::rest::{TaskRequest, TaskState, Timestamp, TogetherRequest};
 use aureole_client::{Problem, codes};
 use aureole_proof_file::ProofFile;
+use aureole_verify::known_plugins;
 
 use super::{Context, local, read_json, task};
 use crate::arguments::{Deadline, Output, Prove};
@@ -104,9 +105,11 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
     let name = task.plugin.as_deref().and_then(|it| it.split('@').next());
     if options.to.path().is_some()
         && options.to.out.is_none()
-        && matches!(name, Some("member" | "member-evm"))
+        && known_plugins()
+            .iter()
+            .any(|it| Some(it.name.as_str()) == name && it.is_anonymous())
     {
-        // A receipt names the node and the time, which would link a member's votes.
+        // A receipt names the node and the time, which would link one sender's proofs.
         let mut file = ProofFile::read(&client.proof_file(&task.id).await?)?;
         file.receipt = None;
         options.to.write_file(file.write()?.as_bytes())?;

@@ -6,13 +6,14 @@ use aureole_ir::{Backend, CheckedCircuit, Circuit};
 use aureole_proof_file::{Presentation, ProofFile};
 use serde_json::Value;
 
+use crate::applications::Application;
 use crate::comparison::{Comparison, ComparisonFailure};
 use crate::error::quoted;
 use crate::limits::WORK_DEFAULT;
 use crate::public_inputs::PublicInputs;
 use crate::{
     About, CeremonyUsed, Error, Options, Outcome, Parameters, Publication, Reason, ReasonCode,
-    Recipient, Trust, Verdict, holding, known, published, reading, receipt, work,
+    Recipient, Trust, Verdict, known, reading, receipt, work,
 };
 
 const UNKNOWN_KEY: &str = "the key is unknown, and a circuit of the sender's choice can show any value that you \
@@ -95,11 +96,11 @@ pub fn verify_with(
     let presentation = known.map_or(&file.presentation, |(plugin, _)| &plugin.presentation);
     let plugin = known.map(|(plugin, _)| plugin.name.as_str());
     let mut inputs = public_inputs.shown(circuit.circuit(), presentation);
-    let opened = match plugin {
-        Some("liabilities") => holding::open(file.attachment.as_ref(), &mut inputs),
-        _ => Ok(false),
+    let opened = match plugin.and_then(Application::of_plugin) {
+        Some(application) => application.open_attachment(file.attachment.as_ref(), &mut inputs),
+        None => Ok(None),
     };
-    let has_holdings = opened == Ok(true);
+    let attached_claim = opened.ok().flatten();
     let proof = Comparison {
         inputs: &inputs,
         plugin,
@@ -121,7 +122,7 @@ pub fn verify_with(
         (expects && !is_verified).then(|| Reason::new(ReasonCode::Expectation, UNKNOWN_KEY));
     let about = |plugin: &str, params: Option<&Value>, how: &Presentation| {
         let claims = inputs.iter().filter(|_| holds).filter_map(|input| {
-            let own = has_holdings.then(|| holding::claim(input));
+            let own = attached_claim.map(|template| template(input));
             Some(reading::claim(
                 own.as_ref().or(how.claim.as_ref())?,
                 input,
@@ -150,7 +151,7 @@ pub fn verify_with(
         published: publication(&proof, recipient, options).filter(|_| is_verified),
         ceremony: found.ceremony,
         receipt: checked.ok().flatten(),
-        attachment: file.attachment.clone().filter(|_| !has_holdings),
+        attachment: file.attachment.clone().filter(|_| attached_claim.is_none()),
         inputs,
     })
 }
@@ -176,11 +177,9 @@ fn publication(
     recipient: &Recipient,
     options: &Options,
 ) -> Option<Publication> {
-    let expects = |name: &str| recipient.expect.iter().any(|it| it.name == name);
     let is_compared = options.published.is_some()
-        || (expects(published::measure_of(proof.plugin?)?)
-            && expects("root")
-            && !proof.has_assets());
+        || Application::of_plugin(proof.plugin?)?
+            .expects_published(proof.inputs, &recipient.expect);
     Some(match is_compared {
         true => Publication::Matches,
         false => Publication::NotCompared,

@@ -4,6 +4,7 @@ use aureole_ir::{FieldElement, parse_element};
 use aureole_proof_file::{Presentation, Reading};
 
 use crate::amount::{Fault, Written};
+use crate::applications::Application;
 use crate::error::quoted;
 use crate::{Expectation, PublicValue, reading};
 
@@ -28,43 +29,17 @@ pub(crate) fn shown(input: &[PublicValue], name: &str) -> Option<String> {
     Some(find(input, name)?.values.join(", "))
 }
 
-fn find<'a>(input: &'a [PublicValue], name: &str) -> Option<&'a PublicValue> {
+pub(crate) fn find<'a>(input: &'a [PublicValue], name: &str) -> Option<&'a PublicValue> {
     input.iter().find(|it| it.name == name)
 }
 
 impl Comparison<'_> {
-    /// Whether this is a customer's file with an input for each of several assets.
-    pub(crate) fn has_assets(&self) -> bool {
-        let assets = self.inputs.iter().filter_map(|it| find(it, "asset"));
-        self.plugin.is_some() && assets.count() > 1
-    }
-
-    /// Checks the expectations for each input, or for that of the expected asset.
+    /// Checks the expectations for each input to which they apply.
     pub(crate) fn check(&self, expect: &[Expectation]) -> Result<(), ComparisonFailure> {
-        let mut inputs = Vec::from_iter(self.inputs);
-        if self.has_assets() {
-            let all = Vec::from_iter(inputs.iter().filter_map(|it| shown(it, "asset"))).join(", ");
-            let has = format!("the file has the assets {all}");
-            match Vec::from_iter(expect.iter().filter(|it| it.name == "asset"))[..] {
-                [] if expect
-                    .iter()
-                    .all(|it| it.name == "account" || it.name == "date") => {}
-                [Expectation { name, value }] => {
-                    inputs.retain(|input| find(input, name).is_some_and(|it| has_text(it, value)));
-                    if inputs.is_empty() {
-                        return Err(ComparisonFailure::Differs(format!(
-                            "{has}, and you expected {}",
-                            quoted(value)
-                        )));
-                    }
-                }
-                _ => {
-                    return Err(ComparisonFailure::Unreadable(format!(
-                        "{has}: name one of them, with the expectation asset=NAME"
-                    )));
-                }
-            }
-        }
+        let inputs = match self.plugin.and_then(Application::of_plugin) {
+            Some(application) => application.select(self.inputs, expect)?,
+            None => Vec::from_iter(self.inputs),
+        };
         for Expectation { name, value } in expect {
             for input in &inputs {
                 self.compare(input, name, value, "you expected")?;
@@ -184,7 +159,7 @@ impl Comparison<'_> {
     }
 }
 
-fn has_text(found: &PublicValue, text: &str) -> bool {
+pub(crate) fn has_text(found: &PublicValue, text: &str) -> bool {
     found.values == [reading::quote(text)] || found.values == [text]
 }
 

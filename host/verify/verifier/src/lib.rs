@@ -7,31 +7,29 @@
 //! [`Verdict`] takes those from the verifier's own table, or reports them as the sender's words.
 
 pub mod amount;
+mod applications;
 mod check;
 mod comparison;
 mod error;
 #[cfg(feature = "evm")]
 mod evm;
-mod holding;
 mod known;
 pub mod limits;
 mod parameters;
 mod public_inputs;
-mod published;
 mod reading;
 mod receipt;
 mod recipient;
 mod verdict;
 mod work;
 
+pub use applications::{Holding, Published};
 pub use aureole_ipa::PastaParams;
 pub use check::{verify, verify_with};
 pub use error::{Cause, Error};
-pub use holding::Holding;
 pub use known::{KnownCircuit, KnownPlugin, known_plugins};
 pub use parameters::{Computed, Parameters};
 pub use public_inputs::public_values;
-pub use published::Published;
 pub use reading::claim;
 pub use recipient::{Expectation, Options, Recipient};
 pub use verdict::{

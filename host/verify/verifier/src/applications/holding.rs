@@ -6,7 +6,9 @@ use aureole_receipts::Digest;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::{PublicValue, reading::quote};
+use crate::comparison::{ComparisonFailure, find, has_text, shown};
+use crate::error::quoted;
+use crate::{Expectation, PublicValue, reading::quote};
 
 /// Whose balance a proof is about, in which asset, and on which date.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,7 +35,7 @@ impl Holding {
 }
 
 /// Replaces each input's digest by the texts behind it. Returns whether the attachment has such texts.
-pub(crate) fn open(
+pub(super) fn open(
     attachment: Option<&Value>,
     inputs: &mut [Vec<PublicValue>],
 ) -> Result<bool, &'static str> {
@@ -62,7 +64,7 @@ pub(crate) fn open(
 }
 
 /// The template of the claim for an input that [`open`] has completed.
-pub(crate) fn claim(input: &[PublicValue]) -> String {
+pub(super) fn claim(input: &[PublicValue]) -> String {
     let part = |name: &str, word: &str| match input.iter().any(|it| it.name == name) {
         true => format!(" {word} {{{name}}}"),
         false => String::new(),
@@ -71,4 +73,39 @@ pub(crate) fn claim(input: &[PublicValue]) -> String {
     format!(
         "The balance of {{account}}{asset}{date} is {{balance}}, and it is counted in the total {{total}}."
     )
+}
+
+/// Whether this is a customer's file with an input for each of several assets.
+pub(super) fn has_assets(inputs: &[Vec<PublicValue>]) -> bool {
+    inputs.iter().filter_map(|it| find(it, "asset")).count() > 1
+}
+
+/// The input of the expected asset, or all inputs if the expectations apply to every asset.
+pub(super) fn select_asset<'a>(
+    inputs: &'a [Vec<PublicValue>],
+    expect: &[Expectation],
+) -> Result<Vec<&'a Vec<PublicValue>>, ComparisonFailure> {
+    let mut inputs = Vec::from_iter(inputs);
+    let all = Vec::from_iter(inputs.iter().filter_map(|it| shown(it, "asset"))).join(", ");
+    let has = format!("the file has the assets {all}");
+    match Vec::from_iter(expect.iter().filter(|it| it.name == "asset"))[..] {
+        [] if expect
+            .iter()
+            .all(|it| it.name == "account" || it.name == "date") => {}
+        [Expectation { name, value }] => {
+            inputs.retain(|input| find(input, name).is_some_and(|it| has_text(it, value)));
+            if inputs.is_empty() {
+                return Err(ComparisonFailure::Differs(format!(
+                    "{has}, and you expected {}",
+                    quoted(value)
+                )));
+            }
+        }
+        _ => {
+            return Err(ComparisonFailure::Unreadable(format!(
+                "{has}: name one of them, with the expectation asset=NAME"
+            )));
+        }
+    }
+    Ok(inputs)
 }

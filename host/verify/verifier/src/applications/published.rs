@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use serde::Deserialize;
 
+use super::Application;
 use crate::comparison::{Comparison, ComparisonFailure, shown};
 use crate::error::quoted;
 use crate::limits::PUBLISHED_BYTES_MAX;
@@ -13,8 +14,7 @@ use crate::{Error, PublicValue, reading};
 /// A list's `published.json`, or any file of a group's folder. Parse it from the file's text.
 #[derive(Clone, Debug)]
 pub struct Published {
-    /// The public input that is published beside the root.
-    measure: &'static str,
+    application: Application,
     date: Option<String>,
     trees: Vec<Tree>,
 }
@@ -38,22 +38,13 @@ struct Document {
     assets: Vec<Tree>,
 }
 
-/// The public input that a first-party application publishes beside its root.
-pub(crate) fn measure_of(plugin: &str) -> Option<&'static str> {
-    match plugin {
-        "liabilities" => Some("total"),
-        "member" | "member-evm" => Some("last_index"),
-        _ => None,
-    }
-}
-
 impl Published {
     /// Checks that each input is of the published list or group.
     pub(crate) fn check(&self, proof: &Comparison<'_>) -> Result<(), ComparisonFailure> {
         // `lean-imt` has a root too, and needs no member's secret.
         if let Some(plugin) = proof
             .plugin
-            .filter(|it| measure_of(it) != Some(self.measure))
+            .filter(|it| Application::of_plugin(it) != Some(self.application))
         {
             return Err(ComparisonFailure::Differs(format!(
                 "the published file is not for proofs of the plugin `{plugin}`"
@@ -84,7 +75,7 @@ impl Published {
             .find(|it| has("asset", it.asset.as_deref()));
         let tree = tree.ok_or_else(|| differs("asset"))?;
         let source = "the published file has";
-        proof.compare(input, self.measure, &tree.measure, source)?;
+        proof.compare(input, self.application.measure(), &tree.measure, source)?;
         proof.compare(input, "root", &tree.root, source)
     }
 
@@ -114,17 +105,19 @@ impl Published {
                 measure,
             }]
         };
-        let (measure, trees) = match (root, total, last_index, assets.as_slice()) {
-            (Some(root), None, Some(last), []) => ("last_index", single(root, last.to_string())),
-            (Some(root), Some(total), None, []) => ("total", single(root, total)),
-            (Some(root), Some(total), None, [one]) if one.root == root && one.measure == total => {
-                ("total", assets)
+        let (application, trees) = match (root, total, last_index, assets.as_slice()) {
+            (Some(root), None, Some(last), []) => {
+                (Application::Member, single(root, last.to_string()))
             }
-            (None, None, None, [_, ..]) => ("total", assets),
+            (Some(root), Some(total), None, []) => (Application::Liabilities, single(root, total)),
+            (Some(root), Some(total), None, [one]) if one.root == root && one.measure == total => {
+                (Application::Liabilities, assets)
+            }
+            (None, None, None, [_, ..]) => (Application::Liabilities, assets),
             _ => return Err("it needs one root for each total or last index".to_owned()),
         };
         Ok(Self {
-            measure,
+            application,
             date,
             trees,
         })
