@@ -15,7 +15,7 @@ use aureole_client::rest;
 use serde::Serialize;
 
 pub(crate) use self::admin::{audit, bill, key, me, tenant, usage};
-pub(crate) use self::advice::with_commands;
+pub(crate) use self::advice::{with_commands, without_retries};
 use crate::arguments::Output;
 use crate::bundle::CALLDATA;
 use crate::order::InputOrder;
@@ -144,6 +144,7 @@ pub(crate) fn failure(output: Output, error: &anyhow::Error) {
     {
         let what_to_do = match problem.is(access::UNAUTHENTICATED) {
             true => SHOW_A_KEY,
+            false if of_node.is_none() => without_retries(code.what_to_do),
             false => code.what_to_do,
         };
         remark(with_commands(&format!("  what to do: {what_to_do}")));

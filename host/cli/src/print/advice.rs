@@ -54,6 +54,16 @@ pub(crate) fn with_commands(text: &str) -> String {
     words.join(" ")
 }
 
+/// The advice for work on this machine. A node's advice is to do nothing where the node retries, but a command exits.
+pub(crate) fn without_retries(advice: &str) -> &str {
+    match advice.starts_with("Nothing") {
+        true => {
+            "Check that this machine has free memory and disk space, and run the command again. Report the error if it repeats."
+        }
+        false => advice,
+    }
+}
+
 fn command(method: &str, route: &str) -> Option<String> {
     let route = route.strip_prefix("/api/v1/")?;
     let (path, query) = route.split_once('?').unwrap_or((route, ""));
@@ -89,7 +99,7 @@ mod tests {
 
     use clap::Parser as _;
 
-    use super::{COMMANDS, with_commands};
+    use super::{COMMANDS, with_commands, without_retries};
     use crate::arguments::Arguments;
 
     #[test]
@@ -114,6 +124,14 @@ mod tests {
         for code in aureole_client::codes::all() {
             let advice = with_commands(code.what_to_do);
             assert!(!advice.contains("/api/v1"), "{}: {advice}", code.code);
+        }
+    }
+
+    #[test]
+    fn no_advice_for_local_work_promises_a_retry() {
+        for code in aureole_client::codes::all() {
+            let advice = without_retries(code.what_to_do);
+            assert!(!advice.contains("tries the task again"), "{}", code.code);
         }
     }
 

@@ -345,7 +345,9 @@ impl Findings {
                     .map(|path| format!(" at {path}"))
                     .unwrap_or_default();
                 let remedy = aureole_client::codes::find(code)
-                    .map(|known| format!("; what to do: {}", known.what_to_do))
+                    .map(|known| {
+                        format!("; what to do: {}", print::without_retries(known.what_to_do))
+                    })
                     .unwrap_or_default();
                 let verdict = match *step {
                     INPUTS => "no input of the plugin can be proved",
@@ -383,7 +385,10 @@ impl Findings {
         }
         let codes = self.0.iter().filter_map(|finding| finding.code.as_deref());
         for known in codes.filter_map(aureole_client::codes::find) {
-            print::line(format_args!("           what to do: {}", known.what_to_do));
+            print::line(format_args!(
+                "           what to do: {}",
+                print::without_retries(known.what_to_do)
+            ));
         }
     }
 }
