@@ -57,10 +57,10 @@ pub(crate) async fn root() -> Response {
 
 /// The page.
 pub(crate) async fn page(headers: HeaderMap) -> Answer {
-    CONSOLE.page(&headers)
+    CONSOLE.page(&headers).await
 }
 
 /// A script, a style sheet or the icon.
 pub(crate) async fn file(segment: Segment, headers: HeaderMap) -> Answer {
-    CONSOLE.file(segment.text(), &headers)
+    CONSOLE.file(segment.text(), &headers).await
 }

@@ -17,6 +17,7 @@ mod cors;
 mod edge;
 mod extract;
 mod grpc;
+mod gzip;
 mod json;
 mod limiter;
 pub mod limits;

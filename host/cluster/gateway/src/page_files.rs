@@ -10,8 +10,10 @@ use axum::{
     response::IntoResponse as _,
 };
 use bytes::Bytes;
+use futures::future::{self, BoxFuture, FutureExt as _, Shared};
 
 use crate::answer::{Answer, names};
+use crate::gzip;
 
 /// The file name of the page itself.
 const PAGE: &str = "index.html";
@@ -20,8 +22,14 @@ const PAGE: &str = "index.html";
 pub(crate) struct PageFiles {
     /// The content security policy.
     policy: &'static str,
-    /// Each file's ETag and bytes.
-    by_name: BTreeMap<String, (String, Bytes)>,
+    by_name: BTreeMap<String, File>,
+}
+
+struct File {
+    tag: String,
+    bytes: Bytes,
+    /// Computed once, for the first client that accepts it.
+    compressed: Shared<BoxFuture<'static, Option<Bytes>>>,
 }
 
 impl PageFiles {
@@ -32,39 +40,50 @@ impl PageFiles {
 
     /// Adds a file, and returns its digest.
     pub(crate) fn add(&mut self, name: &str, bytes: impl Into<Bytes>) -> Digest {
-        let bytes = bytes.into();
+        let bytes: Bytes = bytes.into();
         let digest = Digest::of(&bytes);
-        self.by_name
-            .insert(name.to_owned(), (entity_tag(&digest), bytes));
+        let compressed = match name.rsplit('.').next() {
+            // The prover's modules are compressed already, and curve points do not shrink.
+            Some("bin" | "params") => future::ready(None).boxed(),
+            _ => gzip::compress(bytes.clone()).boxed(),
+        };
+        let file = File {
+            tag: entity_tag(&digest),
+            bytes,
+            compressed: compressed.shared(),
+        };
+        self.by_name.insert(name.to_owned(), file);
         digest
     }
 
-    pub(crate) fn page(&self, request: &HeaderMap) -> Answer {
-        self.answer(PAGE, request)
+    pub(crate) async fn page(&self, request: &HeaderMap) -> Answer {
+        self.answer(PAGE, request).await
     }
 
-    pub(crate) fn file(&self, name: &str, request: &HeaderMap) -> Answer {
+    pub(crate) async fn file(&self, name: &str, request: &HeaderMap) -> Answer {
         match name {
             // The page has only one URL, so that relative links always resolve the same way.
             PAGE => Err(unknown().into()),
-            name => self.answer(name, request),
+            name => self.answer(name, request).await,
         }
     }
 
-    fn answer(&self, name: &str, request: &HeaderMap) -> Answer {
-        let (tag, bytes) = self.by_name.get(name).ok_or_else(unknown)?;
+    async fn answer(&self, name: &str, request: &HeaderMap) -> Answer {
+        let file = self.by_name.get(name).ok_or_else(unknown)?;
         let headers = [
-            (header::ETAG, tag.as_str()),
+            (header::ETAG, file.tag.as_str()),
             // Revalidate on every load: the page and its scripts must come from the same build.
             (header::CACHE_CONTROL, "no-cache"),
             (header::CONTENT_SECURITY_POLICY, self.policy),
             (header::REFERRER_POLICY, "no-referrer"),
             (header::X_FRAME_OPTIONS, "DENY"),
         ];
-        if names(request, &header::IF_NONE_MATCH, tag) {
-            return Ok((StatusCode::NOT_MODIFIED, headers).into_response());
-        }
-        Ok((headers, [(header::CONTENT_TYPE, kind(name))], bytes.clone()).into_response())
+        let kind = [(header::CONTENT_TYPE, kind(name))];
+        let response = match names(request, &header::IF_NONE_MATCH, &file.tag) {
+            true => (StatusCode::NOT_MODIFIED, headers).into_response(),
+            false => (headers, kind, file.bytes.clone()).into_response(),
+        };
+        Ok(gzip::negotiate(request, response, file.compressed.clone()).await)
     }
 }
 

@@ -20,7 +20,7 @@ const ISOLATION: [(&str, &str); 2] = [
 
 /// The page.
 pub(crate) async fn page(State(shared): State<Shared>, request: HeaderMap) -> Answer {
-    Ok((ISOLATION, files(&shared).page(&request)?).into_response())
+    Ok((ISOLATION, files(&shared).page(&request).await?).into_response())
 }
 
 /// A script of the page, a file of the package, or a first-party plugin.
@@ -29,7 +29,11 @@ pub(crate) async fn file(
     segment: Segment,
     request: HeaderMap,
 ) -> Answer {
-    Ok((ISOLATION, files(&shared).file(segment.text(), &request)?).into_response())
+    Ok((
+        ISOLATION,
+        files(&shared).file(segment.text(), &request).await?,
+    )
+        .into_response())
 }
 
 /// The first request hashes the files, so that a node's start need not.

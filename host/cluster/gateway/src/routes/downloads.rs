@@ -13,6 +13,7 @@ use crate::{
     Caller,
     answer::{self, Answer},
     extract::{NoParameters, Segment, StrictQuery},
+    gzip,
     shared::Shared,
 };
 
@@ -26,7 +27,9 @@ pub(super) async fn component(
 ) -> Answer {
     let plugin = segment.plugin()?;
     let component = shared.perform(&caller, DownloadComponent { plugin });
-    Ok(answer::blob(component.await?, &headers))
+    let component = component.await?;
+    let compressed = gzip::compress_if_idle(component.bytes.clone());
+    Ok(gzip::negotiate(&headers, answer::blob(component, &headers), compressed).await)
 }
 
 /// Sends a circuit's public parameters. It asks the leader for each part when the client is ready for it.

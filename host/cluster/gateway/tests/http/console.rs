@@ -102,6 +102,22 @@ async fn a_file_that_the_browser_has_is_not_sent_again() {
 }
 
 #[tokio::test]
+async fn a_file_is_compressed_only_for_a_client_that_accepts_gzip() {
+    let server = server().await;
+    for (accepted, encoding) in [
+        ("gzip, deflate, br", Some("gzip")),
+        ("br, GZIP ; q=0.5", Some("gzip")),
+        ("gzip;q=0.0, br", None),
+        ("identity", None),
+    ] {
+        let header = format!("accept-encoding: {accepted}\r\n");
+        let reply = open(&server, Method::HEAD, "/console/app.js", &header).await;
+        assert_eq!(reply.header("content-encoding"), encoding, "{accepted}");
+        assert_eq!(reply.header("vary"), Some("accept-encoding"));
+    }
+}
+
+#[tokio::test]
 async fn the_root_redirects_to_the_console_and_unknown_files_get_404() {
     let server = server().await;
     let root = open(&server, Method::GET, "/", "").await;
