@@ -22,6 +22,7 @@ page.context().on("request", (/** @type {{ method(): string, url(): string }} */
 const aureole = (/** @type {string} */ line) => JSON.parse(execFileSync(program, [...line.split(" "), "--output", "json"], { encoding: "utf8" }));
 const press = (/** @type {string} */ name) => page.getByRole("button", { name, exact: true }).click();
 const field = (/** @type {string} */ name) => page.getByLabel(name, { exact: true });
+const isOwnFile = (/** @type {string} */ it) => /^\/(prove|console)[a-z./-]*(\d{1,3}\.[a-z]+)?$/.test(it.replace(`GET ${url}`, ""));
 const refused = (/** @type {string} */ hasText) => page.getByRole("alert").filter({ hasText }).waitFor();
 
 /** @type {(button: string, file: string) => Promise<void>} */
@@ -49,35 +50,90 @@ const looksRight = async (/** @type {string} */ name) => {
 /** @type {Record<string, () => Promise<void>>} */
 const STORIES = {
   async vote() {
-    await page.goto(`${url}/prove#/vote?scope=2027`);
+    // Safari 16.4 lacks these.
+    await page.addInitScript("delete AbortSignal.any; delete Promise.withResolvers; delete Object.groupBy; delete URL.canParse; delete JSON.rawJSON");
+    /** @type {Promise<{ responseBodySize: number, responseHeadersSize: number }>[]} */
+    const sizes = [];
+    page.context().on("requestfinished", (/** @type {{ sizes(): (typeof sizes)[0] }} */ it) => sizes.push(it.sizes()));
+    await page.goto(`${url}/prove#/vote`);
     await download("Make an identity", "ada.secret");
     const [ada, bob] = ["ada", "bob", "eve"].map((name) => aureole(`member identity ${name}.secret`).commitment);
-    assert.equal(await page.locator("#commitment code").innerText(), ada);
+    assert.equal(await page.locator(".commitment code").innerText(), ada);
+    await writeFile("members.txt", `${bob}\n0\n${ada}\n`);
+    const { scope } = aureole("member group members.txt -o group --question <b>Where?</b> --option `Oslo` --option Zürich🏔");
+
+    await page.goto(`${url}/prove#/vote?ballot=${scope}`);
+    await page.locator(".commitment").waitFor({ state: "detached" });
+    const ballot = JSON.parse(await readFile("group/ballot.json", "utf8"));
+    const choose = (/** @type {Buffer} */ buffer) => field("The ballot").setInputFiles({ name: "ballot.json", mimeType: "text/plain", buffer });
+    for (const [text, words] of [
+      [JSON.stringify({ ...ballot, options: ["Yes", "\u202eseY"] }), "not a valid ballot"],
+      [JSON.stringify({ ...ballot, options: ballot.options.toReversed() }), "does not belong to your link"],
+      ["null", "not a valid ballot"],
+      ["PK\x03\x04", "Unpack"],
+      [await readFile(`group/${ada}.json`, "utf8"), "Vote without a ballot"],
+    ]) {
+      await choose(Buffer.from(text));
+      await refused(words);
+    }
+    await choose(Buffer.from(`\ufeff${JSON.stringify(ballot, null, 2).replaceAll("\n", "\r\n")}`, "utf16le"));
+    await page.getByRole("group", { name: "<b>Where?</b>" }).getByLabel("`Oslo`").check();
+    await page.getByText("lists 2 members").waitFor();
+    await field("Your secret").setInputFiles("eve.secret");
+    await press("Prepare my vote");
+    await refused("not in this ballot's list");
+    await field("Your secret").setInputFiles("ada.secret");
+    await press("Prepare my vote");
+    await download("Download your vote", "unsent.json");
+    const bytes = (await Promise.all(sizes)).reduce((sum, it) => sum + it.responseBodySize + it.responseHeadersSize, 0);
+    assert.ok(bytes > 1e6 && bytes < 2e6, `the page downloaded ${bytes} bytes`);
+    const warning = page.getByText("This may be your second vote");
+    assert.equal(await warning.count(), 0);
+
+    await field("Zürich🏔").check();
+    assert.equal(await page.getByText("Download your vote").count(), 0, "the old choice is still offered");
+    await press("Prepare my vote");
+    await warning.waitFor();
+    await page.getByText("the recipient sees how you voted").waitFor();
+    await download("Download your vote", "votes/1.json");
+    await looksRight("prove-vote");
+    assert.deepEqual(aureole("member tally votes --ballot group/ballot.json").options, [{ name: "`Oslo`", votes: 0 }, { name: "Zürich🏔", votes: 1 }]);
+    assert.deepEqual(requests.filter((it) => !isOwnFile(it)), []);
+  },
+
+  async numbers() {
+    await page.goto(`${url}/prove#/vote?scope=2027`);
+    const [ada, bob] = ["ada", "bob", "eve"].map((name) => aureole(`member identity ${name}.secret`).commitment);
+    await page.getByText("Show my commitment again").click();
+    await field("Your saved secret").setInputFiles("ada.secret");
+    await press("Show the commitment");
+    assert.equal(await page.locator(".commitment code").innerText(), ada);
     await writeFile("members.txt", `${ada}\n${bob}\n`);
     aureole("member group members.txt -o group");
 
     /** @type {(secret: string, message: string) => Promise<void>} */
     const vote = async (secret, message) => {
       await field("Your secret").setInputFiles(secret);
-      await field("Message").fill(message);
-      await press("Vote");
+      await field("Number of your option").fill(message);
+      await press("Prepare my vote");
     };
     await field("The group's folder").setInputFiles("group");
     await vote("members.txt", "1");
     await refused("not a member's secret");
     await vote("eve.secret", "1");
     await refused("not in the organiser's list");
+    await vote("ada.secret", "yes");
+    await refused("must be numbers");
     await vote("ada.secret", "2");
-    await download("Download the proof file", "votes/1.json");
-    await looksRight("prove-vote");
+    await download("Download your vote", "votes/1.json");
+    await looksRight("prove-vote-numbers");
 
     // Bob's secret is from the program, and has been through an editor of Windows.
     await writeFile("bob.txt", `\ufeff${(await readFile("bob.secret", "utf8")).trim()}\r\n`, "utf16le");
     await field("Or only your file from it").setInputFiles(`group/${bob}.json`);
     await vote("bob.txt", "3");
-    await download("Download the proof file", "votes/2.json");
+    await download("Download your vote", "votes/2.json");
     assert.deepEqual(aureole("member tally votes --group group --scope 2027"), { votes: { 2: 1, 3: 1 }, counted: 2, left_out: [] });
-    const isOwnFile = (/** @type {string} */ it) => /^\/(prove|console)[a-z./-]*(\d{1,3}\.[a-z]+)?$/.test(it.replace(`GET ${url}`, ""));
     assert.deepEqual(requests.filter((it) => !isOwnFile(it)), []);
   },
 
@@ -95,6 +151,7 @@ const STORIES = {
     await field("leaf_index").fill("0");
     await proves("");
     assert.equal(requests.join(), "", "a request left the page while it proved");
+    assert.doesNotMatch((await page.locator("main p").allInnerTexts()).join(), /\[0-9|[0-9a-f]{64}/, "a sentence has a pattern or a hash");
 
     // A click from outside the page could come after the proof's end.
     await page.evaluate(() => new MutationObserver((_, observer) => {
@@ -143,7 +200,9 @@ const STORIES = {
       return Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");
     }, [`${url}/api/v1/${path}`, `Bearer ${bearer}`]);
     await page.goto(origin);
+    const component = page.waitForResponse(/component$/);
     assert.equal(await fetched("plugins/preimage/component"), circuit.component);
+    assert.equal(await (await component).headerValue("content-encoding"), "gzip");
     assert.equal(await fetched(`circuits/${circuit.id}/setup`), aureole("circuit setup preimage -o setup").digest);
     assert.equal(await fetched("plugins/preimage/component", "wrong"), "access.unauthenticated");
     await page.goto(origin.replace("127.0.0.1", "localhost"));

@@ -39,6 +39,11 @@ async fn members_vote_without_a_program_or_a_key_and_the_tally_counts_them() -> 
 }
 
 #[tokio::test]
+async fn a_link_with_a_scope_votes_with_the_groups_folder() -> anyhow::Result<()> {
+    told("numbers", &Node::start()?).await
+}
+
+#[tokio::test]
 async fn the_page_proves_with_a_first_party_plugin_a_file_and_a_nodes_circuit() -> anyhow::Result<()>
 {
     told("plugins", &Node::with_plugins(&["range"]).await?).await

@@ -24,6 +24,8 @@ fn shell(author: &Author, script: &str) -> anyhow::Result<String> {
 fn votes_need_no_node_and_the_tally_names_each_file_that_it_leaves_out() -> anyhow::Result<()> {
     let author = Author::new(None)?;
     let output = shell(&author, &block(PAGE, "<!-- worked example -->\n```sh\n")?)?;
+    assert!(output.contains("0  Lisbon\n      1  Oslo"), "{output}");
+    let output = shell(&author, &block(PAGE, "<!-- without a ballot -->\n```sh\n")?)?;
     assert!(output.contains("counted 1 of 1"), "{output}");
     shell(
         &author,
@@ -69,6 +71,100 @@ fn votes_need_no_node_and_the_tally_names_each_file_that_it_leaves_out() -> anyh
         assert_eq!(left_out["file"], format!("votes/{file}.json"));
         assert!(left_out["reason"].to_string().contains(cause), "{left_out}");
     }
+    Ok(())
+}
+
+/// A ballot for Ada, Bob and Eve, with two removed members, and its scope.
+fn election() -> anyhow::Result<(Author, Value, String)> {
+    let author = Author::new(None)?;
+    let made = shell(
+        &author,
+        "for name in ada bob eve; do aureole member identity $name; echo 0; done | sed 6d > list
+         aureole member group list -o group --question 'Tea?' --option Yes --option No --output json",
+    )?;
+    let made: Value = serde_json::from_str(&made)?;
+    let ballot = serde_json::from_slice(&fs::read(author.path().join("group/ballot.json"))?)?;
+    Ok((
+        author,
+        ballot,
+        made["scope"].as_str().context("no scope")?.to_owned(),
+    ))
+}
+
+#[test]
+fn a_ballots_tally_leaves_out_other_ballots_unknown_options_and_conflicting_votes()
+-> anyhow::Result<()> {
+    let (author, mut swapped, scope) = election()?;
+    swapped["options"] = json!(["No", "Yes"]);
+    author.write("swapped.json", &swapped.to_string())?;
+    shell(
+        &author,
+        &format!(
+            "vote() {{ aureole member vote $1 --ballot $2.json --option $3 --file votes/$4.json; }}
+             vote eve group/ballot no 1; cp votes/1.json votes/2.json
+             vote bob group/ballot Yes 3; vote bob group/ballot No 4; vote ada swapped No 5
+             aureole member vote ada --group group --scope {scope} --message 3 --file votes/6.json
+             aureole verify votes/1.json --published group/ballot.json --expect scope={scope}"
+        ),
+    )?;
+    let tally = author.json(&["member", "tally", "votes", "--ballot", "group/ballot.json"])?;
+    let options = json!([{"name": "Yes", "votes": 0}, {"name": "No", "votes": 1}]);
+    assert_eq!(tally["options"], options, "{tally}");
+    let causes = [
+        "voted in votes/1.json",
+        "another option",
+        "another option",
+        "scope",
+        "no option 3",
+    ];
+    for (at, cause) in causes.into_iter().enumerate() {
+        assert!(tally["left_out"][at].to_string().contains(cause), "{tally}");
+    }
+    Ok(())
+}
+
+#[test]
+fn a_ballot_keeps_its_scope_in_any_encoding_and_loses_it_with_any_change() -> anyhow::Result<()> {
+    let (author, ballot, scope) = election()?;
+    let input = |ballot: &Value| {
+        let text = format!("\u{feff}{ballot:#}").replace('\n', "\r\n");
+        let bytes = Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+        fs::write(author.path().join("saved"), bytes)?;
+        shell(
+            &author,
+            "aureole member input eve --ballot saved --option No 2>&1 || true",
+        )
+    };
+    let by_path = format!("aureole member input eve --group group --scope {scope} --message 2");
+    assert_eq!(input(&ballot)?, shell(&author, &by_path)?);
+    for (place, value, words) in [
+        ("/question", json!("Coffee?"), "siblings"),
+        ("/options/0", json!("Maybe"), "siblings"),
+        ("/nonce", json!("00"), "siblings"),
+        ("/options/1", json!("Never"), "\n  Yes\n  Never"),
+        ("/options/0", json!(" no"), "option 2 repeats"),
+        ("/options/0", json!("\u{202e}oN"), "option 1 needs"),
+        ("/question", json!("Tea?\nYes"), "the question needs"),
+        ("/tree/0/1", ballot["root"].clone(), "does not match"),
+        ("/root", json!("0x01"), "does not match"),
+        ("/last_index", json!(5), "does not match"),
+        ("/tree", json!([[]]), "1 to 100000 members"),
+    ] {
+        let mut changed = ballot.clone();
+        *changed.pointer_mut(place).context(place)? = value;
+        let output = input(&changed)?;
+        assert!(
+            output.contains(words) && !output.contains(&scope),
+            "{place}: {output}"
+        );
+    }
+    // The refused command must leave no folder, or the second would fail.
+    let group = "aureole member group list -o again --question 'Tea?' --option Yes";
+    let again = shell(&author, &format!("! {group} 2>&1; {group} --option No"))?;
+    assert!(
+        again.contains("2 to 100 options") && !again.contains(&scope),
+        "{again}"
+    );
     Ok(())
 }
 

@@ -2,6 +2,7 @@
 //!
 //! None of these commands needs a node.
 
+mod ballot;
 mod list;
 mod tally;
 
@@ -17,13 +18,20 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use zeroize::Zeroizing;
 
+use self::ballot::Ballot;
 use super::{Context, local};
+use crate::arguments::Output;
 use crate::bundle::{Chain, Destination};
 use crate::inputs::Inputs;
 use crate::{files, print};
 
 /// Begins a secret's file, so that a secret in a list of commitments is refused.
 const PREFIX: &str = "member-secret:";
+
+const HAND_IN: &str = "\
+Check that the other members have the same code: a ballot made only for you would reveal your vote.
+Then hand in the file anonymously. If you send it by email or chat, the recipient sees how you voted.
+A second vote with another choice cancels both.";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Member {
@@ -37,48 +45,82 @@ pub(crate) enum Member {
         #[arg(long = "for", value_name = "CHAIN")]
         chain: Option<Chain>,
     },
-    /// Compute a group's root, and write each member's path
+    /// Compute a group's root, and write each member's path; with a question, also a ballot
     Group {
         /// File with one commitment on each line; `-` reads standard input
         list: PathBuf,
         /// New folder for the paths, one file for each commitment
         #[arg(short = 'o', long = "out", value_name = "DIR")]
         out: PathBuf,
+        /// Question of a vote; writes ballot.json into the folder, which is all that voters need
+        #[arg(
+            long,
+            value_name = "TEXT",
+            requires = "options",
+            conflicts_with = "chain"
+        )]
+        question: Option<String>,
+        /// An answer to the question; give it once for each
+        #[arg(
+            long = "option",
+            value_name = "TEXT",
+            requires = "question",
+            conflicts_with = "chain"
+        )]
+        options: Vec<String>,
         /// Chain whose contracts are to verify the proofs
         #[arg(long = "for", value_name = "CHAIN")]
         chain: Option<Chain>,
     },
     /// Prove a vote on this machine; its file does not say who made it, or when
+    #[command(
+        override_usage = "aureole member vote [OPTIONS] --group <PATH> --scope <NUMBER> --message <NUMBER> --file <FILE> <FILE>\n       \
+        aureole member vote [OPTIONS] --ballot <FILE> --option <TEXT> --file <FILE> <FILE>"
+    )]
     Vote {
         #[command(flatten)]
-        ballot: Ballot,
+        choice: Choice,
         /// File for the vote
         #[arg(long, value_name = "FILE")]
         file: PathBuf,
         /// Chain whose contracts are to verify the proofs
-        #[arg(long = "for", value_name = "CHAIN")]
+        #[arg(long = "for", value_name = "CHAIN", conflicts_with = "ballot")]
         chain: Option<Chain>,
     },
     /// Count a folder of votes, and name each file that does not count
+    #[command(
+        override_usage = "aureole member tally [OPTIONS] --group <PATH> --scope <NUMBER> <DIR>\n       \
+        aureole member tally [OPTIONS] --ballot <FILE> <DIR>"
+    )]
     Tally(tally::Tally),
     /// Print the input for `aureole prove`; it contains the secret
-    Input(Ballot),
+    #[command(
+        override_usage = "aureole member input [OPTIONS] --group <PATH> --scope <NUMBER> --message <NUMBER> <FILE>\n       \
+        aureole member input [OPTIONS] --ballot <FILE> --option <TEXT> <FILE>"
+    )]
+    Input(Choice),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Ballot {
+pub(crate) struct Choice {
     /// File with the member's secret
     #[arg(value_name = "FILE")]
     secret: PathBuf,
+    /// The organiser's ballot.json
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["group", "scope", "message"])]
+    ballot: Option<PathBuf>,
+    /// Name of one of the ballot's options; leave it out to see them
+    #[arg(long, value_name = "TEXT", conflicts_with_all = ["group", "scope", "message"])]
+    option: Option<String>,
     /// The group's folder, or the member's own file from it
-    #[arg(long, value_name = "PATH")]
-    group: PathBuf,
+    #[arg(long, value_name = "PATH", required_unless_present = "ballot")]
+    group: Option<PathBuf>,
     /// Number of the vote or claim
-    #[arg(long, value_name = "NUMBER")]
-    scope: String,
+    #[arg(long, value_name = "NUMBER", required_unless_present = "ballot")]
+    scope: Option<String>,
     /// What the member says: a number or an address
-    #[arg(long, value_name = "NUMBER")]
-    message: String,
+    #[arg(long, value_name = "NUMBER", required_unless_present = "ballot")]
+    message: Option<String>,
 }
 
 pub(super) async fn run(context: &Context, verb: Member) -> anyhow::Result<()> {
@@ -101,39 +143,64 @@ pub(super) async fn run(context: &Context, verb: Member) -> anyhow::Result<()> {
                 }
             })
         }
-        Member::Group { list, out, chain } => match chain {
-            Some(Chain::Evm) => group::<Fr>(context, &list, &out),
-            None => group::<Fp>(context, &list, &out),
+        Member::Group {
+            list,
+            out,
+            question,
+            options,
+            chain,
+        } => match chain {
+            Some(Chain::Evm) => group::<Fr>(context, &list, &out, None, &[]),
+            None => group::<Fp>(context, &list, &out, question.as_deref(), &options),
         },
         Member::Vote {
-            ballot,
+            choice,
             file,
             chain,
         } => {
-            let input = Inputs::One(serde_json::to_value(ballot.input()?)?);
+            let (input, ballot) = choice.read()?;
+            let input = Inputs::One(serde_json::to_value(input)?);
             let plugin = chain.map_or("member", |Chain::Evm| "member-evm");
             let component = aureole_node::first_party_component(plugin)
                 .context("this program was built without the feature `evm`")?;
             let to = Destination::file(file);
-            local::run(context, component.to_vec(), chain, None, input, &to).await
+            local::run(context, component.to_vec(), chain, None, input, &to).await?;
+            if let Some(ballot) = ballot.filter(|_| context.output == Output::Text) {
+                print::remark(format_args!(
+                    "\nquestion  {}\ncode      {}\n{HAND_IN}",
+                    ballot.question,
+                    ballot.code()
+                ));
+            }
+            Ok(())
         }
         Member::Tally(options) => tally::run(context, &options),
-        Member::Input(ballot) => {
-            print::line(serde_json::to_string(&ballot.input()?)?);
+        Member::Input(choice) => {
+            print::line(serde_json::to_string(&choice.read()?.0)?);
             Ok(())
         }
     }
 }
 
-impl Ballot {
-    fn input(self) -> anyhow::Result<Input> {
+impl Choice {
+    fn read(self) -> anyhow::Result<(Input, Option<Ballot>)> {
         let secret = read_secret(&self.secret)?;
-        Ok(Input {
-            path: find_path(&self.group, &secret)?,
-            secret,
-            scope: self.scope,
-            message: self.message,
-        })
+        let ballot = self.ballot.as_deref().map(Ballot::read).transpose()?;
+        let input = match &ballot {
+            Some(ballot) => Input {
+                path: ballot.path(&commitment_of::<Fp>(&secret)?)?,
+                secret,
+                scope: ballot.scope(),
+                message: ballot.message(&self.option.unwrap_or_default())?,
+            },
+            None => Input {
+                path: find_path(&self.group.context("give --group")?, &secret)?,
+                secret,
+                scope: self.scope.context("give --scope")?,
+                message: self.message.context("give --message")?,
+            },
+        };
+        Ok((input, ballot))
     }
 }
 
@@ -175,12 +242,21 @@ fn commitment_of<F: Poseidon>(secret: &str) -> anyhow::Result<String> {
     )?)))
 }
 
-fn group<F: Poseidon>(context: &Context, list: &Path, out: &Path) -> anyhow::Result<()> {
+fn group<F: Poseidon>(
+    context: &Context,
+    list: &Path,
+    out: &Path,
+    question: Option<&str>,
+    options: &[String],
+) -> anyhow::Result<()> {
     let shown = list.display();
     let commitments = list::read::<F>(&files::text(list)?)
         .with_context(|| format!("{shown} is not a list of commitments"))?;
     let group = Group::new(commitments.clone())
         .with_context(|| format!("{shown} is empty: write one commitment on each line"))?;
+    let leaves = || Vec::from_iter(commitments.iter().copied().map(to_hex));
+    let ballot = question.map(|it| Ballot::new(it, options, &leaves()));
+    let ballot = ballot.transpose()?;
     // Paths of an older group must not stay beside the new ones.
     fs::create_dir(out)
         .with_context(|| format!("could not make {}: give -o a new folder", out.display()))?;
@@ -194,11 +270,24 @@ fn group<F: Poseidon>(context: &Context, list: &Path, out: &Path) -> anyhow::Res
         }
     }
     let (root, last_index) = (to_hex(group.root()), group.last_index());
-    let result = json!({"root": root, "last_index": last_index});
+    let mut result = json!({"root": root, "last_index": last_index});
     write("published", format!("{result:#}"))?;
+    if let Some(ballot) = &ballot {
+        write("ballot", serde_json::to_string(ballot)?)?;
+        result["scope"] = ballot.scope().into();
+    }
     print::result(context.output, &result, |_| {
         print::line(format_args!("root        {root}"));
         print::line(format_args!("last_index  {last_index}"));
+        if let Some(ballot) = &ballot {
+            let (file, scope) = (out.join("ballot.json"), ballot.scope());
+            print::line(format_args!("ballot      {}", file.display()));
+            print::line(format_args!("code        {}", ballot.code()));
+            print::line(format_args!(
+                "link        https://YOUR-NODE/prove#/vote?ballot={scope}"
+            ));
+            print::line("Publish the ballot, the code and the link in one place for all members.");
+        }
     })
 }
 

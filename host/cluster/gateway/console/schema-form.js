@@ -1,7 +1,7 @@
 // Builds a form from a JSON Schema, and JSON text from the form's fields.
 //
 // The schema comes from a plugin and is not trusted: it only decides which fields there are, and their number
-// and depth are limited. Patterns are shown but not run, because a malicious one could block the page. The node
+// and depth are limited. Patterns are never run, because a malicious one could block the page. The node
 // checks the input and names the wrong field. Numbers are sent as the typed digits, so they lose no precision.
 
 import { fresh, h, prose, put } from "./dom.js";
@@ -45,18 +45,27 @@ const values = (schema) => {
   return undefined;
 };
 
+// The patterns that circuits usually have: a field element, and a hexadecimal string.
+const ELEMENT = /^\^\(0x\[[0-9a-fA-F-]+\]\{1,(\d+)\}\|/;
+const HEX = /^\^?0x\[[0-9a-fA-F-]+\]\{(\d+)(?:,(\d+))?\}\$?$/;
+
+const patternInWords = (pattern) => {
+  if (ELEMENT.test(pattern)) return "A whole number, such as 42 or 0x2a.";
+  const [, least, most] = HEX.exec(pattern) ?? [];
+  return least && `0x and ${most ? `${least} to ${most}` : least} hexadecimal digits.`;
+};
+
 const hints = (schema) => [
   schema.description,
   schema.minimum !== undefined && schema.maximum !== undefined && `${schema.minimum} to ${schema.maximum}.`,
   schema.minimum !== undefined && schema.maximum === undefined && `At least ${schema.minimum}.`,
-  !schema.description && typeof schema.pattern === "string" && `Form: ${schema.pattern.slice(0, 120)}`,
+  !schema.description && typeof schema.pattern === "string" && patternInWords(schema.pattern),
 ].filter(Boolean).join(" ");
 
-// An example string for a pattern. It supports field elements and hexadecimal strings, which circuits usually take.
+// An example string for a pattern.
 const sample = (schema) => {
   if (Array.isArray(schema.examples) && schema.examples.length > 0) return schema.examples[0];
-  const digits = /^\^\(0x\[[0-9a-fA-F-]+\]\{1,(\d+)\}\|/.exec(schema.pattern ?? "")
-    ?? /^\^?0x\[[0-9a-fA-F-]+\]\{(\d+)(?:,\d+)?\}\$?$/.exec(schema.pattern ?? "");
+  const digits = ELEMENT.exec(schema.pattern ?? "") ?? HEX.exec(schema.pattern ?? "");
   if (!digits) return "";
   const count = Math.min(Number(digits[1]), 512);
   const random = crypto.getRandomValues(new Uint8Array(Math.ceil(count / 2)));

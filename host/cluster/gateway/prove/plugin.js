@@ -4,7 +4,6 @@
 import { get, hasKey, text } from "../console/api.js";
 import { h, put } from "../console/dom.js";
 import { inputDraft } from "../console/draft.js";
-import { parse } from "../console/exact.js";
 import { counted } from "../console/format.js";
 import { choice, field, heading, link, section } from "../console/ui.js";
 import { firstParty, loadFile, loadFirstParty, loadOfNode } from "./sources.js";
@@ -12,10 +11,22 @@ import { proved, workForm } from "./work.js";
 
 /** @import { AureoleError, Prover } from "../../../prove/page/web/types.js" */
 /** @typedef {{ digest: string, name: string, version: string, state: string, default_circuit?: string }} Plugin */
-/** @typedef {{ id: string, component: string, plugin: string, params: unknown }} Circuit */
+/** @typedef {{ id: string, component: string, plugin: string, params: string }} Circuit */
 
 /** The choice that stands for a component's file. No plugin has this name. */
 const FILE = "a file";
+
+/**
+ * A circuit with its parameters as text. Numbers pass `JSON.parse` as indices, because older browsers can only round them.
+ * @type {(json: string) => Circuit}
+ */
+const readCircuit = (json) => {
+  const tokens = /("(?:[^"\\]|\\.)*")|-?\d[\d.eE+-]*/g;
+  /** @type {string[]} */
+  const numbers = [];
+  const { id, component, plugin, params = null } = JSON.parse(json.replace(tokens, (number, string) => string ?? numbers.push(number) - 1));
+  return { id, component, plugin, params: JSON.stringify(params).replace(tokens, (index, string) => string ?? numbers[Number(index)]) };
+};
 
 /** @type {(prover: Prover, hasDefaults: boolean, left: AbortSignal) => unknown} */
 const inputSection = (prover, hasDefaults, left) => {
@@ -38,8 +49,8 @@ export const pluginView = async (query, left) => {
   /** @type {Plugin[]} */
   const plugins = hasKey() ? (await get("plugins", left)).plugins : [];
   const id = query.get("circuit");
-  const circuit = id ? /** @type {Circuit} */ (parse(await text(`circuits/${encodeURIComponent(id)}`, left))) : undefined;
-  const linkedParams = circuit && !plugins.some((it) => it.default_circuit === id) ? JSON.stringify(circuit.params) : "";
+  const circuit = id ? readCircuit(await text(`circuits/${encodeURIComponent(id)}`, left)) : undefined;
+  const linkedParams = circuit && !plugins.some((it) => it.default_circuit === id) ? circuit.params : "";
 
   const offered = plugins.filter((it) => it.state === "ready" || it.digest === circuit?.component);
   const plugin = choice([

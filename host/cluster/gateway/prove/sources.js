@@ -6,7 +6,7 @@ import { hex, sha256 } from "../console/sha256.js";
 import { refusal } from "./work.js";
 
 /** @import * as Package from "../../../prove/page/web/types.js" */
-/** @typedef {Package.CallOptions & { params?: string, setup?: File }} Options */
+/** @typedef {Package.CallOptions & { params?: string, setup?: File, threads?: number }} Options */
 
 /** @type {typeof Package.load} */
 const load = async (component, options) => {

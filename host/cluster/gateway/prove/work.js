@@ -27,7 +27,7 @@ const problemOf = (/** @type {Error & { code?: string }} */ error) =>
   error.name === "AureoleError" ? refusal(`the prover refused: \`${error.code}\``, error.message) : error;
 
 /**
- * A form with one button. The work's result appears below it.
+ * A form with one button. The work's result appears below it, and goes when the user changes a field.
  * @param {string} verb The button's text.
  * @param {unknown[]} fields
  * @param {AbortSignal} left Aborted when the form is gone.
@@ -36,13 +36,23 @@ const problemOf = (/** @type {Error & { code?: string }} */ error) =>
 export const workForm = (verb, fields, left, work) => {
   const [running, result] = [h("div", { class: "buttons", hidden: true }), h("div", {})];
   const go = h("button", { type: "submit", class: "main" }, verb);
+  let stop = new AbortController();
+  left.addEventListener("abort", () => stop.abort());
+  const withdraw = () => {
+    stop.abort();
+    put(result);
+  };
+  // Buttons among the fields change them without an input event.
+  const onclick = (/** @type {Event} */ { target }) => target instanceof HTMLButtonElement && withdraw();
   const run = async () => {
-    const stop = new AbortController();
-    const signal = AbortSignal.any([left, stop.signal]);
+    stop = new AbortController();
+    const { signal } = stop;
     const [shown, cancel] = [h("span", { role: "status" }, "Starting …"), button("Cancel", () => stop.abort())];
     put(running, h("progress", { "aria-label": verb }), shown, cancel).hidden = false;
     try {
-      put(result, await work({ signal, onProgress: ({ stage }) => put(shown, `${STAGES[stage]} …`) }));
+      const made = await work({ signal, onProgress: ({ stage }) => put(shown, `${STAGES[stage]} …`) });
+      signal.throwIfAborted();
+      put(result, made).querySelector("h3")?.focus();
       say(`${verb}: done`);
     } catch (error) {
       if (!signal.aborted) throw problemOf(/** @type {Error} */ (error));
@@ -53,9 +63,9 @@ export const workForm = (verb, fields, left, work) => {
   };
   const onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
-    doing(go, result, run);
+    doing(go, result, run).then(() => (go.form.querySelector(".wrong") ?? result).scrollIntoView({ block: "nearest" }));
   };
-  return h("form", { onsubmit }, fields, h("div", { class: "buttons" }, go), running, result);
+  return h("form", { onsubmit }, h("div", { oninput: withdraw, onclick }, fields), h("div", { class: "buttons" }, go), running, result);
 };
 
 /**
@@ -69,7 +79,8 @@ export const proved = (name, text) => {
   const values = readable(Object.fromEntries(file.public_inputs.map((each) => [each.name, each.values])), schema);
   return [
     h("p", { class: "verdict good" }, "The proof is made and verified."),
-    h("p", { class: "claim" }, claim(values, schema, file.params)),
+    // The list below has each hash in full.
+    h("p", {}, claim(values, schema, file.params)?.replace(/(0x[0-9a-f]{8})[0-9a-f]{52}(?=[0-9a-f]{4})/g, "$1…")),
     facts(...[...values].map(([input, all]) => [input, h("code", {}, all.join(", "))]), ["Verifying key", copyable("the key's digest", file.key_digest)]),
     h("div", { class: "buttons" }, button("Download the proof file", () => save(name, text, "application/json"), "main")),
   ];

@@ -42,8 +42,10 @@ fn files(shared: &Shared) -> &PageFiles {
         let mut files = PageFiles::new(POLICY);
         files.add("index.html", include_str!("../prove/index.html"));
         files.add("app.js", include_str!("../prove/app.js"));
+        files.add("ballot.js", include_str!("../prove/ballot.js"));
         files.add("plugin.js", include_str!("../prove/plugin.js"));
         files.add("sources.js", include_str!("../prove/sources.js"));
+        files.add("vote.css", include_str!("../prove/vote.css"));
         files.add("vote.js", include_str!("../prove/vote.js"));
         files.add("work.js", include_str!("../prove/work.js"));
         for (name, bytes) in aureole_prove_page::FILES {
