@@ -143,7 +143,7 @@ fn totals(accounts: &Accounts, date: Option<&str>, roots: &[String]) -> Value {
     totals
 }
 
-/// The time of one core and the bytes for all proofs. The times are from a development build on an EPYC at 2.45 GHz.
+/// The time of one core and the bytes for all proofs. The times are from a release build on a Xeon at 2.0 GHz.
 fn estimate(accounts: &Accounts) -> (Duration, u64) {
     let files = accounts.customers.len() as u64;
     let balances: u64 = accounts
@@ -153,8 +153,8 @@ fn estimate(accounts: &Accounts) -> (Duration, u64) {
         .sum();
     let (further, depth) = (balances - files, u64::from(accounts.depth()));
     // From depth 20 on, the circuit has twice the rows.
-    let millis = if depth < 20 { 400 } else { 680 };
-    let time = Duration::from_millis(millis * files + millis * further * 2 / 5);
+    let millis = if depth < 20 { 230 } else { 370 };
+    let time = Duration::from_millis(millis * files + millis * further * 15 / 100);
     (time, (27_000 + 2_500 * depth) * files + 2_500 * further)
 }
 
