@@ -20,7 +20,12 @@ use super::cluster::duration;
 fn words(line: &str) -> Vec<String> {
     let line = line.split(" #").next().unwrap_or_default();
     let mut words = Vec::new();
-    for word in line.split_whitespace() {
+    let mut is_quoted = false;
+    let split = line.split(|it: char| {
+        is_quoted ^= it == '\'';
+        it.is_whitespace() && !is_quoted
+    });
+    for word in split.filter(|it| !it.is_empty()) {
         if matches!(word, "|" | ">" | ">>" | "<" | "&&" | "||" | ";" | "&") {
             break;
         }
