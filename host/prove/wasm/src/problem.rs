@@ -56,6 +56,12 @@ impl From<DecodeError> for Problem {
 
 impl From<aureole_backend::Error> for Problem {
     fn from(error: aureole_backend::Error) -> Self {
-        Self::new(error.code(), error)
+        match &error {
+            // A page has no log that could show the cause.
+            aureole_backend::Error::Halo2 { source, .. } => {
+                Self::new(error.code(), format!("{error}: {source}"))
+            }
+            _ => Self::new(error.code(), error),
+        }
     }
 }
