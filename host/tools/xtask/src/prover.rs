@@ -72,7 +72,8 @@ fn halo2_with_constructors(workspace: &Path) -> anyhow::Result<PathBuf> {
 
 /// Shrinks a module with Binaryen, and compresses it with Zopfli. Each saves a twentieth of the download.
 fn pack(workspace: &Path, module: &[u8]) -> anyhow::Result<Vec<u8>> {
-    const FEATURES: &str = "bulk-memory extended-const multivalue nontrapping-float-to-int reference-types simd threads";
+    const FEATURES: &str =
+        "bulk-memory multivalue nontrapping-float-to-int reference-types simd threads";
     const COMPRESS: &str = "import pathlib, sys, zopfli.zlib; file = pathlib.Path(sys.argv[1]); \
                             file.write_bytes(zopfli.zlib.compress(file.read_bytes(), numiterations=5))";
     let [binaryen, zopfli] =
