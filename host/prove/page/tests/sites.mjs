@@ -80,6 +80,21 @@ for (const [fault, [script, threads, workers]] of Object.entries({
   });
 }
 
+test("both packages repeat a call once after a trap of their module", async () => {
+  // These workers take the place of the first ones, and trap in their first WebAssembly call.
+  const trap = 'new Proxy({}, { get: () => () => { throw new WebAssembly.RuntimeError("out of bounds"); } })';
+  const script = `Object.defineProperty(WebAssembly.Instance.prototype, "exports", { value: ${trap} });`;
+  for (const name of ["prove", "verify"]) {
+    const path = `node_modules/aureole-${name}/worker.js`;
+    const withTraps = async (times) => {
+      await page.route(`**/${path}`, (route) => route.fulfill({ contentType: "text/javascript", body: script + readFileSync(path) }), { times });
+      return visit(`${site.url}/own.html`);
+    };
+    assert.deepEqual(await withTraps(1), ["verified", 1]);
+    await assert.rejects(withTraps(2), /RuntimeError: out of bounds/);
+  }
+});
+
 test("a crash on one thread is the caller's error", async () => {
   const options = changed("worker.js", (it) => onVerb(`if (verb === "keys") ${REFUSE}`) + it);
   await assert.rejects(visit(`${isolated.url}/own.html`, options), /may lack memory/);

@@ -29,6 +29,12 @@ const DEFAULT_THREADS_MAX = 8;
 /** Ends the workers of a circuit that was dropped without `close`. An idle session must not refer to its circuit. */
 const dropped = new FinalizationRegistry((/** @type {Session} */ session) => session.end(undefined));
 
+/**
+ * In WebKitGTK a module now and then fails on a call that it otherwise completes, so a new worker repeats the call once.
+ * @param {AureoleError} error
+ */
+const isModuleFault = ({ code, message }) => (code === CRASHED ? message.includes("RuntimeError") : ["prover.refused", "proof.invalid"].includes(code));
+
 /** @param {number} [wanted] */
 function threadsOf(wanted) {
   if (!node && !(globalThis.crossOriginIsolated && globalThis.SharedArrayBuffer)) return 1;
@@ -167,6 +173,7 @@ export class Circuit {
    */
   inTurn({ signal, onProgress }, work) {
     const turn = this.#last.then(async () => {
+      let isRepeated = false;
       for (;;) {
         this.#closing.signal.throwIfAborted();
         signal?.throwIfAborted();
@@ -177,7 +184,10 @@ export class Circuit {
         try {
           return await unless(work(running), running.ended);
         } catch (error) {
-          if (!running.fallback()) throw error;
+          if (running.fallback()) continue;
+          if (isRepeated || !isModuleFault(Object(error))) throw error;
+          isRepeated = true;
+          running.end(error);
         } finally {
           running.onStage = undefined;
           signal?.removeEventListener("abort", cancel);

@@ -77,4 +77,4 @@ export function verify(file: ProofFile, options?: Options): Promise<Verdict>;
 export function selfVerifyingPage(page: string, file: string | Uint8Array): string;
 
 /** The answer of worker.js. */
-export type Answer = { verdict: Verdict } | { error: string; work?: number | null };
+export type Answer = { verdict: Verdict } | { error: string; work?: number | null; trapped?: true };

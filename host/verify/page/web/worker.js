@@ -96,7 +96,7 @@ async function run({ packed, recipient, file }) {
     /** @type {() => void} */ (instance.exports._start)();
   } catch (error) {
     const cause = written[2].trim().slice(0, 300) || error;
-    return { error: `the verifier stopped on this file, so try \`aureole verify\`: ${cause}` };
+    return { error: `the verifier stopped on this file, so try \`aureole verify\`: ${cause}`, trapped: true };
   }
   return JSON.parse(written[1]);
 }
