@@ -48,7 +48,7 @@ const isText = (value) => typeof value === "string" && TEXT.test(value);
 /** @type {(file: File) => Promise<Ballot>} The scope is computed here, so it binds the texts that the page shows. */
 export const readBallot = async (file) => {
   const { format, nonce, root, last_index, question, options, tree, siblings } = await jsonOf(file);
-  if (siblings) throw refusal("This is a file of the group, not a ballot", "Choose ballot.json. If there is none, follow the link “Vote without a ballot” below.");
+  if (siblings) throw refusal("This file is not a ballot", "Choose the organiser's ballot.json. If the organiser made no ballot, follow the link “Vote without a ballot” below.");
   const isValid = format === FORMAT && [nonce, root, question].every(isText)
     && Array.isArray(options) && options.length >= 2 && options.length <= OPTIONS_MAX && options.every(isText)
     && new Set(options.map((it) => it.trim().replace(/\s+/g, " ").toLowerCase())).size === options.length
