@@ -102,6 +102,10 @@ const STORIES = {
   },
 
   async numbers() {
+    // This voter's browser blocks all cookies.
+    await page.addInitScript(`for (const name of ["localStorage", "sessionStorage"]) {
+      Object.defineProperty(window, name, { get() { throw new DOMException("blocked", "SecurityError"); } });
+    }`);
     await page.goto(`${url}/prove#/vote?scope=2027`);
     const [ada, bob] = ["ada", "bob", "eve"].map((name) => aureole(`member identity ${name}.secret`).commitment);
     await page.getByText("Show my commitment again").click();

@@ -8,7 +8,12 @@ const STORED = "aureole.key";
 export const NODE = new URL("..", import.meta.url).href.slice(0, -1);
 const BASE = "/api/v1";
 
-let key = sessionStorage.getItem(STORED) ?? "";
+let key = "";
+try {
+  key = sessionStorage.getItem(STORED) ?? "";
+} catch {
+  // A browser that blocks all cookies refuses storage too. Proving and voting need no key.
+}
 let refused = () => {};
 let codes;
 

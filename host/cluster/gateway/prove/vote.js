@@ -21,6 +21,15 @@ const fileInput = () => h("input", { type: "file", required: true });
 const outcome = (/** @type {string} */ text) => h("h3", { tabindex: "-1" }, text);
 const point = (/** @type {string} */ lead, /** @type {string} */ rest) => h("li", {}, h("strong", {}, lead), " ", rest);
 
+/** A browser that blocks all cookies refuses storage. Its voter gets only the general warning of a second vote. */
+const storage = () => {
+  try {
+    return localStorage;
+  } catch {
+    return null;
+  }
+};
+
 /**
  * A second thread would save little, and needs shared memory, which some phones refuse.
  * @type {<T>(name: string, options: CallOptions, work: (prover: Prover) => Promise<T>) => Promise<T>}
@@ -89,12 +98,12 @@ const vote = async (input, choice, options) => {
   const mark = `aureole.voted.${input.scope}`;
   const download = () => {
     save(name, file, "application/json");
-    localStorage?.setItem(mark, "yes");
+    storage()?.setItem(mark, "yes");
   };
   return [
     outcome("Your vote does not count yet"),
     h("p", {}, "Your choice: ", h("strong", {}, h("bdi", {}, choice))),
-    localStorage?.getItem(mark) && h("p", { class: "notice" }, h("strong", {}, "This may be your second vote. "),
+    storage()?.getItem(mark) && h("p", { class: "notice" }, h("strong", {}, "This may be your second vote. "),
       "This browser has already saved a vote on this question. If you handed that one in, stop here."),
     button("Download your vote", download, "main"),
     h("ol", {},
