@@ -21,19 +21,24 @@ const ALWAYS_SMALL: [&str; 5] = [
     "serde_path_to_error",
 ];
 
-/// What a guest's release build differs in: one crate graph optimised as a whole, nothing in it for a debugger, and no
-/// function names, which would be a quarter of it.
-const PROFILE: [&str; 5] = [
+/// What a guest's release build differs in: one crate graph optimised as a whole, and nothing in it for a debugger.
+const PROFILE: [&str; 4] = [
     "profile.release.lto=\"fat\"",
     "profile.release.codegen-units=1",
     "profile.release.debug=false",
-    "profile.release.strip=\"symbols\"",
     "profile.release.incremental=false",
 ];
 
 /// The checks that `cargo test` runs with: where a test panics, the plugin stops too. Without them an
 /// integer that does not fit wraps, and the wrapped one is proved.
-const CHECKS: [&str; 2] = ["overflow-checks=true", "debug-assertions=true"];
+///
+/// Function names would be a quarter of a plugin. Cargo forgets `strip` for a package that has settings of its own,
+/// so it is repeated with them.
+const OWN_CODE: [&str; 3] = [
+    "overflow-checks=true",
+    "debug-assertions=true",
+    "strip=\"symbols\"",
+];
 
 /// As in every release build, the debug assertions of dependencies are left out: they cost a fifth of the
 /// size. Field arithmetic carries from limb to limb by intent, and is most of a witness's time.
@@ -54,9 +59,9 @@ pub(crate) fn profile<'a>(plugins: impl IntoIterator<Item = &'a str>, goal: Goal
     let named = plugins
         .into_iter()
         .map(|name| format!("profile.release.package.\"{name}\""));
-    let checks = std::iter::once("profile.release".to_owned())
+    let own = std::iter::once("profile.release".to_owned())
         .chain(named)
-        .flat_map(|place| CHECKS.map(|check| format!("{place}.{check}")));
+        .flat_map(|place| OWN_CODE.map(|setting| format!("{place}.{setting}")));
     let fixed = PROFILE.into_iter().chain(DEPENDENCIES);
     let level = match goal {
         Goal::Speed => "profile.release.opt-level=3",
@@ -64,7 +69,7 @@ pub(crate) fn profile<'a>(plugins: impl IntoIterator<Item = &'a str>, goal: Goal
     };
     let small = ALWAYS_SMALL.map(|name| format!("profile.release.package.{name}.opt-level=\"s\""));
     let fixed = fixed.chain([level]).map(str::to_owned);
-    fixed.chain(small).chain(checks).collect()
+    fixed.chain(small).chain(own).collect()
 }
 
 /// The rustflags of guests, joined as `CARGO_ENCODED_RUSTFLAGS` wants them.
