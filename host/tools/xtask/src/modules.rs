@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use sha2::{Digest as _, Sha256};
 
-use crate::{prover, test, tidy, verifier};
+use crate::{prover, shell, tidy, verifier, wasm};
 
 /// Makes builds and tests take the modules of this folder in place of the committed ones.
 pub(crate) const VARIABLE: &str = "AUREOLE_MODULES";
@@ -86,7 +86,7 @@ pub(crate) fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
 
 fn plugins(workspace: &Path, out: &Path) -> anyhow::Result<()> {
     let built = workspace.join("target/plugins");
-    test::build_plugins(workspace, &["first-party"])?;
+    shell::run(wasm::aureole_build(workspace)?.arg("first-party"))?;
     for entry in fs::read_dir(out)? {
         let name = entry?.file_name();
         if name != ZKIR && name != ZKIR_RECORD {
@@ -95,7 +95,7 @@ fn plugins(workspace: &Path, out: &Path) -> anyhow::Result<()> {
     }
     let sources = zkir_sources(workspace)?;
     if fs::read_to_string(out.join(ZKIR_RECORD))?.trim() != sources {
-        test::build_plugins(workspace, &["zkir"])?;
+        shell::run(wasm::aureole_build(workspace)?.arg("zkir"))?;
         copy(&workspace.join("target/zkir").join(ZKIR), &out.join(ZKIR))?;
         fs::write(out.join(ZKIR_RECORD), sources + "\n")?;
     }

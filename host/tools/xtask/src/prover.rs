@@ -10,7 +10,7 @@ use serde_json::json;
 
 use crate::{shell, tools, wasm};
 
-const TARGET: &str = "wasm32-wasip1-threads";
+pub(crate) const TARGET: &str = "wasm32-wasip1-threads";
 
 /// Makes cargo build the modules, which no other build can link.
 pub(crate) const MODULES: &str = "--features=aureole-prove-wasm/modules";
@@ -46,11 +46,16 @@ pub(crate) fn build(workspace: &Path, out: &Path) -> anyhow::Result<()> {
         format!("{} -m ziglang ar", Need::Zig.require()?.display()),
     );
     shell::run(cargo.args(["--keep-going", "--package=aureole-prove-wasm", MODULES]))?;
-    for name in ["sandbox", "pasta", "evm", "midnight"] {
-        let module = wasm::lowered(workspace, &format!("{TARGET}/prover/{name}.wasm"))?;
-        fs::write(out.join(format!("{name}.bin")), pack(workspace, &module)?)?;
+    let names = ["sandbox", "pasta", "evm", "midnight"];
+    let files = names.map(|name| out.join(format!("{name}.bin")));
+    for (name, file) in names.iter().zip(&files) {
+        fs::write(
+            file,
+            wasm::lowered(workspace, &format!("{TARGET}/prover/{name}.wasm"))?,
+        )?;
     }
-    Ok(())
+    shrink(workspace, &files)?;
+    wasm::compress(workspace, &files)
 }
 
 /// Copies the lock file's `halo2_proofs` below `target`, and adds the constructors.
@@ -70,30 +75,17 @@ fn halo2_with_constructors(workspace: &Path) -> anyhow::Result<PathBuf> {
     Ok(copy)
 }
 
-/// Shrinks a module with Binaryen, and compresses it with Zopfli. Each saves a twentieth of the download.
-fn pack(workspace: &Path, module: &[u8]) -> anyhow::Result<Vec<u8>> {
+/// Shrinks modules in place with Binaryen, which saves a twentieth of the download.
+fn shrink(workspace: &Path, files: &[PathBuf]) -> anyhow::Result<()> {
     const FEATURES: &str =
         "bulk-memory multivalue nontrapping-float-to-int reference-types simd threads";
-    const COMPRESS: &str = "import pathlib, sys, zopfli.zlib; file = pathlib.Path(sys.argv[1]); \
-                            file.write_bytes(zopfli.zlib.compress(file.read_bytes(), numiterations=5))";
-    let [binaryen, zopfli] =
-        ["binaryen", "zopfli"].map(|it| workspace.join("target/tools").join(it));
+    let binaryen = workspace.join("target/tools/binaryen");
     tools::npm(&binaryen, &["binaryen@132.0.0"])?;
-    tools::pip(&zopfli, &["zopfli==0.4.3"])?;
-    let file = tempfile::NamedTempFile::new()?.into_temp_path();
-    fs::write(&file, module)?;
-    let mut shrink = Command::new(binaryen.join("node_modules/.bin/wasm-opt"));
-    shrink.args(FEATURES.split(' ').map(|it| format!("--enable-{it}")));
-    shrink.args([
-        "-Oz",
-        "--one-caller-inline-max-function-size=30",
-        "--output",
-    ]);
-    shell::run(shrink.args([&file, &file]))?;
-    shell::run(
-        Command::new(zopfli.join("bin/python"))
-            .args(["-c", COMPRESS])
-            .arg(&file),
-    )?;
-    Ok(fs::read(&file)?)
+    shell::run_all(files.iter().map(|file| {
+        let mut shrink = Command::new(binaryen.join("node_modules/.bin/wasm-opt"));
+        shrink.args(FEATURES.split(' ').map(|it| format!("--enable-{it}")));
+        shrink.args(["-Oz", "--one-caller-inline-max-function-size=30"]);
+        shrink.arg("--output").args([file, file]);
+        shrink
+    }))
 }

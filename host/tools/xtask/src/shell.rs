@@ -32,6 +32,14 @@ pub(crate) fn step(what: &str) {
     eprintln!("\n==> {what}");
 }
 
+/// Runs commands side by side, and fails unless all succeed.
+pub(crate) fn run_all(mut commands: impl Iterator<Item = Command>) -> anyhow::Result<()> {
+    match commands.next() {
+        Some(mut first) => run_beside(&mut first, || run_all(commands)),
+        None => Ok(()),
+    }
+}
+
 /// Runs a command with its output shown, and fails unless it succeeds.
 pub(crate) fn run(command: &mut Command) -> anyhow::Result<()> {
     let shown = shown(command);

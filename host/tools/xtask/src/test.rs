@@ -131,8 +131,8 @@ fn build(workspace: &Path, without_long: bool, fresh: Option<(&str, &Path)>) -> 
     shell::run_beside(plugins.arg(which), || cargo_build("--bins"))
 }
 
-/// Builds plugins of this repository: the `first-party` ones into `target/plugins`, the `fixtures` that only
-/// tests need beside them, or `zkir` into `target/zkir`.
+/// Builds plugins of this repository: the `first-party` ones into `target/plugins`, and the `fixtures` that only
+/// tests need beside them.
 pub(crate) fn build_plugins(workspace: &Path, which: &[&str]) -> anyhow::Result<()> {
     let mut build = shell::cargo(workspace);
     build.args(["run", "--package", "aureole-build", "--"]);

@@ -4,19 +4,20 @@
 //! compress. The packed file leaves the table out, and `worker.js` computes it again. The file is a
 //! zlib stream of the table's offset, as four little-endian bytes, and the rest of the module.
 
+use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 
 use crate::{shell, wasm};
 
-const TARGET: &str = "wasm32-wasip1";
+pub(crate) const TARGET: &str = "wasm32-wasip1";
 
 /// Starts rustc. halo2-base turns on threads in halo2-axiom, and cargo cannot turn them off.
 const WITHOUT_THREADS: &str = "host/sandbox/build/src/without-threads.sh";
 
 /// Bytes of the packed file. With the scripts, the package stays below 1 MB.
-const PACKED_BYTES_MAX: usize = 980_000;
+const PACKED_BYTES_MAX: u64 = 980_000;
 
 /// The modulus of BN254's scalar field, and 1 in Montgomery form: the low half, then the high one.
 const MODULUS: [u128; 2] = [
@@ -30,13 +31,15 @@ const ONE: [u128; 2] = [
 
 /// Writes the packed module into a folder.
 pub(crate) fn build(workspace: &Path, out: &Path) -> anyhow::Result<()> {
-    let packed = pack(&compile(workspace)?)?;
-    let bytes = packed.len();
+    let file = out.join("verifier.bin");
+    fs::write(&file, without_table(&compile(workspace)?)?)?;
+    wasm::compress(workspace, std::slice::from_ref(&file))?;
+    let bytes = fs::metadata(file)?.len();
     ensure!(
         bytes <= PACKED_BYTES_MAX,
         "the packed verifier has {bytes} bytes, the limit is {PACKED_BYTES_MAX}"
     );
-    Ok(std::fs::write(out.join("verifier.bin"), packed)?)
+    Ok(())
 }
 
 /// Builds the module, without any path of this machine in it.
@@ -51,14 +54,13 @@ fn compile(workspace: &Path) -> anyhow::Result<Vec<u8>> {
     )
 }
 
-fn pack(module: &[u8]) -> anyhow::Result<Vec<u8>> {
+fn without_table(module: &[u8]) -> anyhow::Result<Vec<u8>> {
     let table = table();
     let offset = memchr::memmem::find(module, &table).context(
         "the module lacks halo2curves' table: remove its handling here and in worker.js",
     )?;
     let head = u32::try_from(offset)?.to_le_bytes();
-    let rest = [&head, &module[..offset], &module[offset + table.len()..]].concat();
-    Ok(miniz_oxide::deflate::compress_to_vec_zlib(&rest, 9))
+    Ok([&head, &module[..offset], &module[offset + table.len()..]].concat())
 }
 
 /// The table as the module has it.

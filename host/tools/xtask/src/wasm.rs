@@ -6,7 +6,7 @@ use std::{env, fs};
 
 use anyhow::Context as _;
 
-use crate::shell;
+use crate::{shell, tools};
 
 /// A `cargo build` whose output has no path of this machine in it. It installs the target if that is missing.
 pub(crate) fn cargo(
@@ -61,6 +61,19 @@ pub(crate) fn lowered(workspace: &Path, module: &str) -> anyhow::Result<Vec<u8>>
     fs::copy(folder.join(module), &lowered).with_context(|| format!("could not copy {module}"))?;
     shell::run(aureole_build(workspace)?.arg("lower").arg(lowered.path()))?;
     Ok(fs::read(&lowered)?)
+}
+
+/// Replaces each file by its zlib stream. Zopfli's is a twentieth smaller than that of zlib itself.
+pub(crate) fn compress(workspace: &Path, files: &[PathBuf]) -> anyhow::Result<()> {
+    const SCRIPT: &str = "import pathlib, sys, zopfli.zlib; file = pathlib.Path(sys.argv[1]); \
+                          file.write_bytes(zopfli.zlib.compress(file.read_bytes(), numiterations=5))";
+    let zopfli = workspace.join("target/tools/zopfli");
+    tools::pip(&zopfli, &["zopfli==0.4.3"])?;
+    shell::run_all(files.iter().map(|file| {
+        let mut python = Command::new(zopfli.join("bin/python"));
+        python.args(["-c", SCRIPT]).arg(file);
+        python
+    }))
 }
 
 /// Builds the program `aureole-build`. With the workspace's features, the tests have built it already.
