@@ -1,12 +1,11 @@
-//! The licences of the libraries that are compiled into the program: most ask that their text goes with it.
+//! The licences of the libraries that are compiled into a package: most ask that their text goes with it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use serde_json::Value;
 
 use crate::shell;
 
@@ -20,27 +19,55 @@ const NAMES: [&str; 6] = [
     "UNLICENSE",
 ];
 
-/// The package whose dependencies are in the program.
-const PROGRAM: &str = "aureole-cli";
+/// A program or a module, as cargo builds it.
+pub(super) struct Build {
+    /// The crate's folder in the checkout.
+    pub(super) folder: &'static str,
+    pub(super) features: &'static str,
+    pub(super) target: &'static str,
+}
+
+pub(super) const PROVER: Build = Build {
+    folder: "host/prove/wasm",
+    features: "modules",
+    target: crate::prover::TARGET,
+};
+
+pub(super) const VERIFIER: Build = Build {
+    folder: "host/verify/wasm",
+    features: "",
+    target: crate::verifier::TARGET,
+};
+
+pub(super) const ZKIR: Build = Build {
+    folder: "plugins/zkir",
+    features: "",
+    target: "wasm32-unknown-unknown",
+};
+
+struct Library {
+    /// Its licence as an SPDX expression.
+    licence: String,
+    folder: PathBuf,
+}
 
 /// Gathers each text once, below the libraries that it came with.
 ///
 /// # Errors
 /// If cargo does not know the libraries, or a text cannot be read.
-pub(super) fn gather(workspace: &Path, target: &str) -> anyhow::Result<String> {
-    let metadata = shell::metadata(workspace, &["--locked", "--filter-platform", target])?;
+pub(super) fn gather(workspace: &Path, builds: &[Build]) -> anyhow::Result<String> {
+    let mut libraries = BTreeMap::new();
+    for build in builds {
+        libraries.extend(compiled_in(workspace, build)?);
+    }
     let mut texts: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     let mut every = String::from(
-        "This program contains the following libraries. Their licences follow, each below the libraries that it \
+        "This package contains the following libraries. Their licences follow, each below the libraries that it \
          came with.\n\n",
     );
-    for package in compiled_in(&metadata)? {
-        let text = |field: &str| package[field].as_str().unwrap_or_default();
-        let name = format!("{} {}", text("name"), text("version"));
-        writeln!(every, "{name}: {}", text("license"))?;
-        let manifest = Path::new(text("manifest_path"));
-        let folder = manifest.parent().context("a manifest has no folder")?;
-        for licence in licences(folder)? {
+    for (name, library) in libraries {
+        writeln!(every, "{name}: {}", library.licence)?;
+        for licence in licences(&library.folder)? {
             texts.entry(licence).or_default().insert(name.clone());
         }
     }
@@ -52,43 +79,38 @@ pub(super) fn gather(workspace: &Path, target: &str) -> anyhow::Result<String> {
     Ok(every)
 }
 
-/// The packages of others that the program is linked with, by name.
-fn compiled_in(metadata: &Value) -> anyhow::Result<Vec<&Value>> {
-    let nodes = metadata["resolve"]["nodes"].as_array();
-    let nodes = nodes.context("cargo listed no dependencies")?.iter();
-    let nodes: BTreeMap<_, _> = nodes.map(|node| (node["id"].as_str(), node)).collect();
-    let packages = metadata["packages"]
-        .as_array()
-        .context("cargo listed no packages")?;
-    let program = packages.iter().find(|package| package["name"] == PROGRAM);
-    let program = program.and_then(|package| package["id"].as_str());
-    let mut open = vec![program.context("cargo does not list the program's package")?];
-    let mut seen = BTreeSet::new();
-    while let Some(id) = open.pop() {
-        if !seen.insert(id) {
-            continue;
-        }
-        let dependencies = nodes
-            .get(&Some(id))
-            .and_then(|node| node["deps"].as_array());
-        for dependency in dependencies.into_iter().flatten() {
-            let kinds = dependency["dep_kinds"].as_array();
-            // Those of tests and build scripts have a kind.
-            if kinds
-                .into_iter()
-                .flatten()
-                .any(|kind| kind["kind"].is_null())
-            {
-                open.extend(dependency["pkg"].as_str());
-            }
+/// The crates of others that a build links, by name and version.
+fn compiled_in(workspace: &Path, build: &Build) -> anyhow::Result<BTreeMap<String, Library>> {
+    let folder = workspace.join(build.folder);
+    let flags = |platform| {
+        [
+            "--locked",
+            "--features",
+            build.features,
+            platform,
+            build.target,
+        ]
+    };
+    // The metadata alone would also have the dependencies that other members' features turn on.
+    let mut tree = shell::cargo(&folder);
+    tree.args(["tree", "--edges=normal", "--prefix=none", "--format=<{p} "]);
+    let tree = shell::output(tree.args(flags("--target")))?;
+    let metadata = shell::metadata(&folder, &flags("--filter-platform"))?;
+    let packages = metadata["packages"].as_array();
+    let mut libraries = BTreeMap::new();
+    for package in packages.context("cargo listed no packages")? {
+        let text = |field: &str| package[field].as_str().unwrap_or_default();
+        let (name, version) = (text("name"), text("version"));
+        // The crates of this repository have no source.
+        if !package["source"].is_null() && tree.contains(&format!("<{name} v{version} ")) {
+            let library = Library {
+                licence: text("license").to_owned(),
+                folder: Path::new(text("manifest_path")).with_file_name(""),
+            };
+            libraries.insert(format!("{name} {version}"), library);
         }
     }
-    let is_in = |package: &&Value| {
-        let id = package["id"].as_str().unwrap_or_default();
-        // What stands in this repository has no source.
-        seen.contains(id) && !package["source"].is_null()
-    };
-    Ok(packages.iter().filter(is_in).collect())
+    Ok(libraries)
 }
 
 /// The texts of a library's licences.

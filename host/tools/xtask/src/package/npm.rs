@@ -4,26 +4,26 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use super::licences::{self, Build, PROVER, VERIFIER, ZKIR};
 use super::{OWN_LICENCES, VERSION, put, unpack};
 use crate::shell;
 
-/// Each package's name and folder.
-const PACKAGES: [(&str, &str); 3] = [
-    ("aureole", "host/client/typescript"),
-    ("aureole-prove", "host/prove/page/web"),
-    ("aureole-verify", "host/verify/page/web"),
+/// Each package's name, folder and WebAssembly.
+const PACKAGES: [(&str, &str, &[Build]); 3] = [
+    ("aureole", "host/client/typescript", &[]),
+    ("aureole-prove", "host/prove/page/web", &[PROVER, ZKIR]),
+    ("aureole-verify", "host/verify/page/web", &[VERIFIER]),
 ];
 
 /// Packs them into `out`.
 pub(crate) fn build(workspace: &Path, repository: Option<&str>, out: &Path) -> anyhow::Result<()> {
     shell::step("the npm packages");
-    let mut licences =
-        String::from("You may use this package under either of these two licences.\n");
+    let mut own = String::from("You may use this package under either of these two licences.\n");
     for file in OWN_LICENCES {
-        licences.push('\n');
-        licences.push_str(&fs::read_to_string(workspace.join(file))?);
+        own.push('\n');
+        own.push_str(&fs::read_to_string(workspace.join(file))?);
     }
-    for (name, folder) in PACKAGES {
+    for (name, folder, builds) in PACKAGES {
         let work = tempfile::tempdir()?;
         let file = format!("{name}-{VERSION}.tgz");
         let (packed, inside) = (work.path().join(&file), work.path().join("package"));
@@ -32,8 +32,14 @@ pub(crate) fn build(workspace: &Path, repository: Option<&str>, out: &Path) -> a
         };
         pack(&workspace.join(folder))?;
         unpack(&packed, work.path())?;
-        // npm takes a file of this name even if the package's list of files lacks it.
-        fs::write(inside.join("LICENSE"), &licences)?;
+        // npm takes files of these names even if the package's list of files lacks them.
+        fs::write(inside.join("LICENSE"), &own)?;
+        if !builds.is_empty() {
+            fs::write(
+                inside.join("LICENSE.libraries"),
+                licences::gather(workspace, builds)?,
+            )?;
+        }
         // The scripts have run, and need the checkout.
         shell::run(npm(&inside, ["pkg", "delete"]).arg("scripts"))?;
         if let Some(url) = repository {

@@ -6,7 +6,8 @@ use std::process::Command;
 
 use anyhow::{Context as _, bail, ensure};
 
-use super::{OWN_LICENCES, VERSION, licences};
+use super::licences::{self, Build, PROVER, VERIFIER, ZKIR};
+use super::{OWN_LICENCES, VERSION};
 use crate::shell;
 
 /// The shells that packages bring completions for, and the names by which these look for them.
@@ -93,8 +94,23 @@ impl Program {
         for name in OWN_LICENCES {
             fs::copy(workspace.join(name), licences.join(name))?;
         }
-        let others = licences::gather(workspace, target(processor, system))?;
-        fs::write(licences.join("LICENSES-LIBRARIES"), others)?;
+        let build = |folder, target| Build {
+            folder,
+            features: "",
+            target,
+        };
+        let builds = [
+            build("host/cli", target(processor, system)),
+            // The other bundled plugins add no library.
+            build("plugins/merkle", ZKIR.target),
+            PROVER,
+            VERIFIER,
+            ZKIR,
+        ];
+        fs::write(
+            licences.join("LICENSES-LIBRARIES"),
+            licences::gather(workspace, &builds)?,
+        )?;
         Ok(Self {
             file,
             pages,
