@@ -103,6 +103,7 @@ step_plugin() {
 step_npm() {
     start_node aureole
     npm install --prefix . --no-audit --no-fund "$packages"/npm-*-"$version".tgz
+    for name in prove verify; do grep '^halo2_proofs .*: MIT' "node_modules/aureole-$name/LICENSE.libraries"; done
     example js clients.md >client.mjs
     node client.mjs
     cp "$root/tests/packages/proofs.mjs" .
@@ -146,8 +147,7 @@ step_libraries() {
     library halo2 'halo2_proofs = "0.4"' 'rand = "0.10"'
     library halo2-03 'halo2_proofs = { version = "0.3", default-features = false }' 'rand = "0.8"'
     library halo2-axiom 'halo2-axiom = { version = "0.5", default-features = false }' \
-        'rand_core = { version = "0.6", features = ["getrandom"] }' \
-        '[features]' 'default = ["circuit-params"]' 'circuit-params = []'
+        'rand_core = { version = "0.6", features = ["getrandom"] }'
 }
 
 step_patcher() {

@@ -28,7 +28,6 @@ struct Square(Value<Fr>);
 impl Circuit<Fr> for Square {
     type Config = (Column<Advice>, Column<Instance>, Selector);
     type FloorPlanner = SimpleFloorPlanner;
-    #[cfg(feature = "circuit-params")]
     type Params = ();
 
     fn without_witnesses(&self) -> Self {
