@@ -6,12 +6,11 @@
 //! survived.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use aureole_client::codes;
-use aureole_client::rest::TaskState;
+use aureole_client::rest::{PluginState, TaskState};
 use aureole_tests::cluster::{Cluster, Layout, Recorded, TrafficProfile};
-use aureole_tests::{PATIENCE, Random, http, plugin, preimage_input};
+use aureole_tests::{PATIENCE, Random, http, once_compiled, plugin, preimage_input};
 use serde_json::json;
 
 use crate::story::{clients, number_of_rounds, rounds};
@@ -25,9 +24,6 @@ const ONE: (u64, u64) = (200, 2);
 
 /// Of the oldest tasks so many are proved in the end: their inputs were there before any disk was lost.
 const PROVED: usize = 16;
-
-/// How long a plugin's inspection may be waited for in one request.
-const WAIT: Duration = Duration::from_secs(60);
 
 /// A component that has not been uploaded yet: a valid one with an extra, meaningless section.
 fn another_component(random: &mut Random) -> anyhow::Result<Vec<u8>> {
@@ -112,7 +108,11 @@ async fn all_usable(
     cluster.start_server("w1")?;
     let client = cluster.client("c1")?;
     for digest in plugins {
-        let inspected = client.plugin(digest, WAIT).await?;
+        let inspected = once_compiled("the plugin's inspection", || async {
+            let plugin = client.plugin(digest, PATIENCE).await?;
+            Ok((plugin.state != PluginState::Inspecting).then_some(plugin))
+        })
+        .await?;
         // Its name and version are another's, which only its bytes tell.
         let why = inspected.problem.as_ref();
         let read = why.is_some_and(|why| why.is(codes::plugin::VERSION_IMMUTABLE));

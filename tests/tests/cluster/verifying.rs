@@ -196,15 +196,17 @@ async fn when_a_key_is_cold_its_tenants_other_circuits_go_on() -> anyhow::Result
     };
     burst(&cluster, "g1", &good, 20).await?;
 
-    // The key waits for this lock, as if another process were making its parameters.
-    let lock = fs::File::create(
-        cluster
-            .server("g1")?
-            .data_dir()
-            .join("params/halo2-ipa-vesta-k15.lock"),
-    )?;
-    lock.lock()?;
-    let (client, inode) = (retrying(&url)?, format!(":{} ", lock.metadata()?.ino()));
+    // The key waits for this lock, as if another process were making its parameters. A gateway that waits for long
+    // asks the leader, so that must wait too.
+    let lock = |name| {
+        let folder = cluster.server(name)?.data_dir();
+        let lock = fs::File::create(folder.join("params/halo2-ipa-vesta-k15.lock"))?;
+        lock.lock()?;
+        anyhow::Ok(lock)
+    };
+    let locks = [lock("g1")?, lock("c1")?];
+    let inode = format!(":{} ", locks[0].metadata()?.ino());
+    let client = cluster.client("g1")?.with_patience(PATIENCE * 5);
     let cold = tokio::spawn(async move { client.verify(&cold).await });
     eventually("the key to wait for the lock", || async {
         Ok((fs::read_to_string("/proc/locks")?.matches(&inode).count() > 1).then_some(()))
@@ -213,7 +215,7 @@ async fn when_a_key_is_cold_its_tenants_other_circuits_go_on() -> anyhow::Result
     burst(&cluster, "g1", &good, 20).await?;
     burst(&cluster, "g1", &good, 1).await?;
     assert!(!cold.is_finished());
-    drop(lock);
+    drop(locks);
     assert!(!cold.await??.valid);
     Ok(())
 }
