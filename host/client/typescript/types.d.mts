@@ -530,6 +530,21 @@ export interface FileVerdict {
   valid: boolean;
 }
 
+/**
+ * A request to verify a proof file. It must have `circuit` or `key`, because a file cannot choose its
+ * own key.
+ */
+export interface FileVerifyRequest {
+  /** Id of the circuit that the proof must be for. */
+  circuit?: string;
+  /** The proof file: its text as a string, or its JSON object. */
+  file: Sent;
+  /** Digest of the verifying key that the proof must be for. A circuit on the node must have this key. */
+  key?: string;
+  /** The values that some or all of the public inputs must have. */
+  public_inputs?: PublicInputs;
+}
+
 /** Whether the node accepts work, with the checks of what it depends on. */
 export interface Health {
   /** The checks by name. They contain no addresses or paths. */
@@ -1269,21 +1284,6 @@ export interface VerifyBatchRequest {
   circuit: string;
   /** The proofs, 1 to 64. */
   proofs: ProofClaim[];
-}
-
-/**
- * A request to verify a proof file. It must have `circuit` or `key`, because a file cannot choose its
- * own key.
- */
-export interface VerifyFileRequest {
-  /** Id of the circuit that the proof must be for. */
-  circuit?: string;
-  /** The proof file: its text as a string, or its JSON object. */
-  file: Sent;
-  /** Digest of the verifying key that the proof must be for. A circuit on the node must have this key. */
-  key?: string;
-  /** The values that some or all of the public inputs must have. */
-  public_inputs?: PublicInputs;
 }
 
 /** A request to verify a proof. */

@@ -94,6 +94,8 @@ pub struct Verdict {
 /// A request to verify a proof file. It must have `circuit` or `key`, because a file cannot choose its own key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+// Generated TypeScript clients use this type's name for the arguments of the operation `verifyFile`.
+#[cfg_attr(feature = "schema", schemars(rename = "FileVerifyRequest"))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct VerifyFileRequest {

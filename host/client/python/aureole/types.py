@@ -547,6 +547,21 @@ class FileVerdict(Document):
         return self.get("valid") is True
 
 
+_FileVerifyRequestRequired = TypedDict("_FileVerifyRequestRequired", {"file": "Any"}, total=True)
+
+
+class FileVerifyRequest(_FileVerifyRequestRequired, total=False):
+    """A request to verify a proof file. It must have `circuit` or `key`, because a file cannot choose
+    its own key."""
+
+    circuit: str | None
+    """Id of the circuit that the proof must be for."""
+    key: str | None
+    """Digest of the verifying key that the proof must be for. A circuit on the node must have this key."""
+    public_inputs: Mapping[str, Elements] | None
+    """The values that some or all of the public inputs must have."""
+
+
 class Health(Document):
     """Whether the node accepts work, with the checks of what it depends on."""
 
@@ -1273,21 +1288,6 @@ _VerifyBatchRequestRequired = TypedDict("_VerifyBatchRequestRequired", {"circuit
 
 class VerifyBatchRequest(_VerifyBatchRequestRequired, total=False):
     """A request to verify several proofs of one circuit."""
-
-
-_VerifyFileRequestRequired = TypedDict("_VerifyFileRequestRequired", {"file": "Any"}, total=True)
-
-
-class VerifyFileRequest(_VerifyFileRequestRequired, total=False):
-    """A request to verify a proof file. It must have `circuit` or `key`, because a file cannot choose
-    its own key."""
-
-    circuit: str | None
-    """Id of the circuit that the proof must be for."""
-    key: str | None
-    """Digest of the verifying key that the proof must be for. A circuit on the node must have this key."""
-    public_inputs: Mapping[str, Elements] | None
-    """The values that some or all of the public inputs must have."""
 
 
 _VerifyRequestRequired = TypedDict("_VerifyRequestRequired", {"circuit": "str", "proof": "str", "public_inputs": "Mapping[str, Elements]"}, total=True)

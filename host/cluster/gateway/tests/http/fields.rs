@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// The documents of REST whose messages have another name.
-const MESSAGES: [(&str, &str); 47] = [
+const MESSAGES: [(&str, &str); 48] = [
     ("Attempt", "Task.Attempt"),
     ("AuditEntry", "Act"),
     ("AuditTrail", "ListActsReply"),
@@ -27,6 +27,7 @@ const MESSAGES: [(&str, &str); 47] = [
     ("CodeTable", "ListErrorsReply"),
     ("DeliveryList", "ListDeliveriesReply"),
     ("Estimate", "Explanation"),
+    ("FileVerifyRequest", "VerifyFileRequest"),
     ("Key", "ApiKey"),
     ("KeyList", "ListApiKeysReply"),
     ("KeyRequest", "CreateApiKeyRequest"),

@@ -112,6 +112,17 @@ fn every_reference_leads_somewhere_and_every_operation_has_a_name_of_its_own() {
 }
 
 #[test]
+fn no_schema_has_the_name_that_generators_give_to_an_operations_arguments() {
+    let document = openapi();
+    let schemas = document["components"]["schemas"].as_object().unwrap();
+    for (_, _, operation) in operations(&document) {
+        let taken = format!("{}Request", operation["operationId"].as_str().unwrap());
+        let clash = schemas.keys().find(|it| it.eq_ignore_ascii_case(&taken));
+        assert_eq!(clash, None);
+    }
+}
+
+#[test]
 fn generators_of_clients_make_usable_types() {
     fn look(schema: &Value, place: &str) {
         match schema {
