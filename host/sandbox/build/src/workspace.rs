@@ -284,9 +284,10 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;
+    use crate::target::folder_with_our_toolchain;
 
     fn crate_with(lib: &str) -> tempfile::TempDir {
-        let folder = tempfile::tempdir().unwrap();
+        let folder = folder_with_our_toolchain().unwrap();
         let manifest = format!(
             "[package]\nname = \"circles\"\nversion = \"1.2.3\"\nedition = \"2024\"\n\
              [workspace]\n[lib]\n{lib}\n"
@@ -318,7 +319,7 @@ mod tests {
 
     #[test]
     fn a_folder_without_a_manifest_is_refused_in_cargos_words() {
-        let folder = tempfile::tempdir().unwrap();
+        let folder = folder_with_our_toolchain().unwrap();
         let error = Workspace::open(folder.path()).unwrap_err();
         assert!(error.to_string().contains("Cargo.toml"), "{error}");
     }

@@ -12,7 +12,7 @@ use std::process::Command;
 use super::{Original, Prepared};
 use crate::cargo::{asked, tool};
 use crate::error::Error;
-use crate::target::TARGET;
+use crate::target::{TARGET, folder_with_our_toolchain};
 use crate::workspace::{Locked, Workspace};
 
 const MEMBERS: &str = "[workspace]\nresolver = \"2\"\nmembers = [\"theirs\", \"wallet\"]\n";
@@ -25,7 +25,7 @@ struct Folder(tempfile::TempDir);
 impl Folder {
     /// `manifest` is the end of the manifest of `theirs`.
     fn new(manifest: &str) -> Self {
-        let folder = Self(tempfile::tempdir().unwrap());
+        let folder = Self(folder_with_our_toolchain().unwrap());
         folder.write("team/Cargo.toml", MEMBERS);
         folder.package("team/theirs", "theirs@1.0.0", manifest);
         folder.package("team/wallet", "wallet@1.0.0", "");
