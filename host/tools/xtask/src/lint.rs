@@ -67,6 +67,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         return lint_scripts();
     }
     shell::step("linting Rust");
+    tools::rust_target(workspace, "wasm32-unknown-unknown")?;
     let mut clippy = shell::cargo(workspace);
     clippy.args([
         "clippy",
@@ -92,11 +93,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
 fn for_macos(workspace: &Path) -> anyhow::Result<()> {
     const TARGET: &str = "aarch64-apple-darwin";
     shell::step("checking Rust for macOS");
-    shell::run(
-        Command::new("rustup")
-            .args(["target", "add", TARGET])
-            .current_dir(workspace),
-    )?;
+    tools::rust_target(workspace, TARGET)?;
     let mut check = shell::cargo(workspace);
     check.envs(["CC", "AR"].map(|tool| (format!("{tool}_{TARGET}"), "true")));
     shell::run(check.args(["check", "--workspace", "--all-targets", "--target", TARGET]))

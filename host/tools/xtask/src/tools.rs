@@ -150,6 +150,19 @@ fn apt(packages: &str) -> anyhow::Result<()> {
     ))
 }
 
+/// Adds a compilation target to the workspace's toolchain, unless it is there. With `RUSTUP_AUTO_INSTALL=0`, rustup
+/// does not even add those that `rust-toolchain.toml` lists.
+pub(crate) fn rust_target(workspace: &Path, target: &str) -> anyhow::Result<()> {
+    let mut rustc = Command::new("rustc");
+    rustc.args(["--print", "target-libdir", "--target", target]);
+    if Path::new(shell::output(rustc.current_dir(workspace))?.trim()).is_dir() {
+        return Ok(());
+    }
+    let mut rustup = Command::new("rustup");
+    rustup.args(["target", "add", target]);
+    shell::run(rustup.current_dir(workspace))
+}
+
 /// Makes a Python environment with these packages, unless the folder has them.
 pub(crate) fn pip(folder: &Path, packages: &[&str]) -> anyhow::Result<()> {
     if has(folder, packages) {

@@ -15,18 +15,11 @@ pub(crate) fn cargo(
     profile: &str,
     rustflags: &[&str],
 ) -> anyhow::Result<Command> {
+    tools::rust_target(workspace, target)?;
     let rustc = |arguments: &[&str]| {
         shell::output(Command::new("rustc").args(arguments).current_dir(workspace))
     };
     let sysroot = PathBuf::from(rustc(&["--print", "sysroot"])?.trim());
-    if !sysroot.join("lib/rustlib").join(target).is_dir() {
-        let mut rustup = Command::new("rustup");
-        shell::run(
-            rustup
-                .args(["target", "add", target])
-                .current_dir(workspace),
-        )?;
-    }
     let version = rustc(&["-vV"])?;
     let mut lines = version.lines();
     let commit = lines.find_map(|line| line.strip_prefix("commit-hash: "));
