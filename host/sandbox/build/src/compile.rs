@@ -16,7 +16,7 @@ use crate::workspace::{Evm, Locked, Package, Workspace};
 use crate::{files, outside, system, target, threads};
 
 impl Workspace {
-    /// For speed it takes only one package.
+    /// Only [`Goal::Size`] takes more than one package.
     pub(crate) fn compile(
         &self,
         packages: &[Package],
@@ -32,6 +32,7 @@ impl Workspace {
         match goal {
             // Cargo optimises across crates only if it builds no `rlib` of the plugin.
             Goal::Speed => cargo.args(["rustc", "--crate-type=cdylib"]),
+            Goal::SeparateCrates => cargo.args(["rustc", "--crate-type=rlib,cdylib"]),
             Goal::Size => cargo.arg("build"),
         };
         self.select(&mut cargo, packages, locked)

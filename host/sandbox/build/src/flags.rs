@@ -10,6 +10,8 @@ use crate::error::Error;
 pub(crate) enum Goal {
     Speed,
     Size,
+    /// As for size, but never across crates, whatever the plugin's crate types are.
+    SeparateCrates,
 }
 
 /// These crates do nothing for each cell. They stay small, because a node's time to compile a plugin grows with its size.
@@ -65,7 +67,7 @@ pub(crate) fn profile<'a>(plugins: impl IntoIterator<Item = &'a str>, goal: Goal
     let fixed = PROFILE.into_iter().chain(DEPENDENCIES);
     let level = match goal {
         Goal::Speed => "profile.release.opt-level=3",
-        Goal::Size => "profile.release.opt-level=\"s\"",
+        Goal::Size | Goal::SeparateCrates => "profile.release.opt-level=\"s\"",
     };
     let small = ALWAYS_SMALL.map(|name| format!("profile.release.package.{name}.opt-level=\"s\""));
     let fixed = fixed.chain([level]).map(str::to_owned);

@@ -17,7 +17,7 @@ use wasmparser::{BinaryReader, Parser, Payload, TypeRef};
 use crate::error::{Cause, Error};
 use crate::files;
 use crate::flags::Goal;
-use crate::workspace::{Package, Workspace};
+use crate::workspace::{Locked, Package, Workspace};
 
 /// The registered function, which a module also exports. It takes a pointer and a length, and returns 0 for success.
 const SOURCE: &str = "__getrandom_custom";
@@ -71,6 +71,26 @@ impl Workspace {
         }
         let expected = "the name of a crate";
         Err(Error::Setting { name, expected })
+    }
+
+    /// Builds a plugin again for [`SecondStream::of`], unless `component` will do.
+    ///
+    /// Optimisation across crates can copy the source of random bytes into its callers, and replacing it then has no
+    /// effect. With `system = true` the callers reach it through an import, which the compiler cannot follow.
+    ///
+    /// # Errors
+    /// As [`Self::build`].
+    pub fn build_with_replaceable_source(
+        &self,
+        package: &Package,
+        component: &[u8],
+    ) -> Result<Option<Vec<u8>>, Error> {
+        if self.has_system || !contains(component, SOURCE) {
+            return Ok(None);
+        }
+        let packages = std::slice::from_ref(package);
+        let mut built = self.compile(packages, Goal::SeparateCrates, Locked::No, &mut drop)?;
+        Ok(built.pop().map(|it| it.bytes))
     }
 
     /// Makes a module's source of random bytes fail, unless the plugin has asked for it. Then it returns a warning.

@@ -94,6 +94,12 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
         Some(built) => built.component.bytes.clone(),
         None => options.source.component()?,
     };
+    let rebuilt = match &built {
+        Some(Built {
+            workspace, package, ..
+        }) => workspace.build_with_replaceable_source(package, &component)?,
+        None => None,
+    };
     let spinner = progress::spinner(context.output, "inspecting");
     let mut bench = Bench::open(component).await?;
     let mut outcomes = Vec::with_capacity(examples.len());
@@ -103,9 +109,9 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
         outcomes.push(judge(example, answer));
     }
     spinner.set_message("checking the public inputs");
-    let warnings = bench
-        .check_public_inputs(built.as_ref(), &mut outcomes)
-        .await?;
+    let replaceable = rebuilt.as_deref().unwrap_or(bench.host.bytes());
+    let streams = Streams::open(replaceable, built.as_ref()).await?;
+    let warnings = bench.check_public_inputs(streams, &mut outcomes).await;
     spinner.finish_and_clear();
     let key = match &built {
         None => Some(Comparison::skipped(
@@ -185,10 +191,9 @@ impl Bench {
     /// Fails the examples whose statement depends on predictable randomness, and returns warnings.
     async fn check_public_inputs(
         &self,
-        built: Option<&Built>,
+        streams: Option<Streams>,
         outcomes: &mut [Outcome],
-    ) -> anyhow::Result<BTreeSet<String>> {
-        let streams = Streams::open(self.host.bytes(), built).await?;
+    ) -> BTreeSet<String> {
         let mut warnings = BTreeSet::new();
         for (made, samples) in self.circuits.values() {
             for Sample {
@@ -211,7 +216,7 @@ impl Bench {
                 }
             }
         }
-        Ok(warnings)
+        warnings
     }
 
     /// What a node answers to an example.
