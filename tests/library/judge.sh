@@ -66,6 +66,7 @@ whole_workspaces() {
     cp suites/halo2-ecc-0.5/configs/secp256k1/bench_ecdsa{.t,}.config
     skip_optimising
     patched_workspace
+    if grep '^Left unpatched' aureole-patch.log >&2; then exit 1; fi
 }
 
 # snark-verifier starts `solc`, and its contracts name this version.

@@ -32,6 +32,7 @@ END
 
 # Adds the tests of a published crate to the stock workspace, as the test programs NAME-VERSION-*.
 # Their sources gain one line, which turns on the log. Benches and their dependencies are left out.
+# So is the way to halo2-base's feature `cuda`, because of which the command would leave that crate as it is.
 add_suite() {
     local source suite=suites/$1 name=${1//./-}
     source=$(published "$1")
@@ -42,7 +43,7 @@ add_suite() {
         /^\[package\]/ { sub(/\nname = "[^"]*/, "\nname = \"suite-" name) }
         /^\[\[test\]\]/ { sub(/name = "/, "&" name "-") }
         /^\[lib\]/ { $0 = "[[test]]\nname = \"" name "-lib\"\npath = \"src/lib.rs\"" }
-        /^\[features\]/ { sub(/ "jemallocator",/, ""); sub(/voting-crypto-deps\/default/, "lrz") }
+        /^\[features\]/ { sub(/ "jemallocator",/, ""); sub(/"halo2-base\/cuda"/, ""); sub(/voting-crypto-deps\/default/, "lrz") }
         { print }' "$source/Cargo.toml" >"$suite/Cargo.toml"
     cat >>"$suite/Cargo.toml" <<END
 [dev-dependencies]
