@@ -1,7 +1,5 @@
 //! A server process: started, awaited, killed.
 
-use std::hash::{BuildHasher as _, Hasher as _, RandomState};
-use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -93,18 +91,4 @@ impl Drop for Server {
             eprintln!("a server was not stopped: {error:#}");
         }
     }
-}
-
-/// A port that is free now and below those that systems give to outgoing connections. One of these could take
-/// it first: even a connection to the port itself, which then talks to itself.
-///
-/// # Errors
-/// When all are taken.
-pub fn free_port() -> anyhow::Result<u16> {
-    let ports = 15_000..32_000_u16;
-    let random = RandomState::new().build_hasher().finish() % ports.len() as u64;
-    let random = usize::try_from(random)?;
-    let mut ports = ports.clone().skip(random).chain(ports);
-    let free = ports.find(|port| TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).is_ok());
-    free.context("no port is free")
 }

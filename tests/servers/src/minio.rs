@@ -10,7 +10,8 @@ use rustix::process::Signal;
 use tempfile::TempDir;
 
 use crate::Need;
-use crate::child::{Server, free_port};
+use crate::child::Server;
+use crate::ports::free_port;
 
 /// A running server with one bucket. Dropped, it is killed and its folder removed.
 #[derive(Debug)]

@@ -8,7 +8,8 @@ use std::time::Duration;
 use tempfile::TempDir;
 
 use crate::Need;
-use crate::child::{Server, free_port};
+use crate::child::Server;
+use crate::ports::free_port;
 
 /// How long it may take to say whether it is ready.
 const PATIENCE: Duration = Duration::from_secs(10);

@@ -11,7 +11,8 @@ use rustix::process::Signal;
 use tempfile::TempDir;
 
 use crate::Need;
-use crate::child::{Server, free_port};
+use crate::child::Server;
+use crate::ports::free_port;
 
 /// How long it may take to answer a command.
 const PATIENCE: Duration = Duration::from_secs(10);

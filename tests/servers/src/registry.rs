@@ -7,7 +7,8 @@ use std::process::Command;
 use tempfile::TempDir;
 
 use crate::Need;
-use crate::child::{Server, free_port};
+use crate::child::Server;
+use crate::ports::free_port;
 
 /// The bcrypt hash of [`Registry::PASSWORD`].
 const PASSWORD_HASH: &str = "$2b$04$i48liOoLvnbM7Av3eath..LNhbMxyBy/fPR20hNkJtxBn1./lmGJi";

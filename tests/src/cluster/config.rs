@@ -1,10 +1,11 @@
 //! The configuration files of a cluster under test, with certificates from `aureole cluster init`.
 
 use std::collections::BTreeMap;
-use std::io::ErrorKind;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
+use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::process::Command;
+
+use aureole_servers::free_address;
 
 use super::{INTERNAL_PORT, Layout, REST_PORT, Server, output, quoted};
 use crate::key::ACCESS;
@@ -128,14 +129,6 @@ fn addresses(
     layout: &Layout,
     net: Option<&Net>,
 ) -> anyhow::Result<(Vec<Addresses>, Vec<SocketAddr>)> {
-    // All are held until all are known, so that none is given twice.
-    let mut held = Vec::new();
-    let mut free = || -> anyhow::Result<SocketAddr> {
-        let listener = unused()?;
-        let address = listener.local_addr()?;
-        held.push(listener);
-        Ok(address)
-    };
     let one = |host: u8| -> anyhow::Result<Addresses> {
         let own = match net {
             Some(net) => Some(IpAddr::from(net.address(host))),
@@ -147,8 +140,8 @@ fn addresses(
                 rest: (own, REST_PORT).into(),
             }),
             None => Ok(Addresses {
-                internal: free()?,
-                rest: free()?,
+                internal: free_address()?,
+                rest: free_address()?,
             }),
         }
     };
@@ -158,20 +151,8 @@ fn addresses(
         true => layout.coordinators + layout.workers,
         false => 0,
     };
-    let metrics = (0..processes).map(|_| free());
+    let metrics = (0..processes).map(|_| free_address());
     Ok((coordinators, metrics.collect::<anyhow::Result<_>>()?))
-}
-
-/// Holds a free port below those that systems give to outgoing connections: one of them could take the port
-/// of a server that is down for a moment.
-pub(super) fn unused() -> anyhow::Result<TcpListener> {
-    loop {
-        let port = 10_000 + getrandom::u32()? % 20_000;
-        match TcpListener::bind((Ipv4Addr::LOCALHOST, u16::try_from(port)?)) {
-            Err(error) if error.kind() == ErrorKind::AddrInUse => {}
-            bound => return Ok(bound?),
-        }
-    }
 }
 
 /// Has the cluster's authority, certificates and secret made.

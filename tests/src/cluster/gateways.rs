@@ -3,7 +3,9 @@
 use std::path::PathBuf;
 use std::process::Command;
 
-use super::{Cluster, Server, config::unused, output, quoted};
+use aureole_servers::free_address;
+
+use super::{Cluster, Server, output, quoted};
 use crate::{ACCESS, binary, eventually};
 
 impl Cluster {
@@ -31,9 +33,7 @@ impl Cluster {
         certify.arg("--dir").arg(self.folder().join("cluster"));
         output(certify.arg("--out").arg(folder.join("data/tls")))?;
         let known = Vec::from_iter(self.servers.values().filter_map(|it| it.internal.as_ref()));
-        let held = [unused()?, unused()?];
-        let (rest, metrics) = (held[0].local_addr()?, held[1].local_addr()?);
-        drop(held);
+        let (rest, metrics) = (free_address()?, free_address()?);
         let config = format!(
             "roles = [\"gateway\"]\ndata_dir = {}\n[cluster]\ncoordinators = {known:?}\n{ACCESS}key_rate = 0\n\
              tenant_rate = 0\n[metrics]\nlisten = \"{metrics}\"\n[http]\nlisten = \"{rest}\"\n{config}\n",

@@ -234,9 +234,7 @@ async fn history_past_its_time_goes_with_its_proof() -> anyhow::Result<()> {
 #[tokio::test]
 async fn an_archive_that_is_gone_takes_nothing_along_until_an_operator_accepts_the_empty_one()
 -> anyhow::Result<()> {
-    let port = std::net::TcpListener::bind("127.0.0.1:0")?;
-    let operators = port.local_addr()?.to_string();
-    drop(port);
+    let operators = aureole_servers::free_address()?.to_string();
     let mut node = Node::start_with(Options {
         config: format!(
             "[worker]\nthreads = 1\n[archive]\nledger_tasks = 0\n[tls]\nenabled = false\n\

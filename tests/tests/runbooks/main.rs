@@ -5,13 +5,13 @@
 mod trial;
 
 use std::fs;
-use std::net::TcpListener;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, ensure};
 use aureole_client::Client;
+use aureole_servers::free_ports;
 use aureole_tests::{PATIENCE, binary, eventually, params_dir, plugin};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -32,7 +32,7 @@ impl Site {
     fn start() -> anyhow::Result<Self> {
         let site = Self {
             folder: tempfile::tempdir()?,
-            port: free_ports()?,
+            port: free_ports(PORTS)?,
         };
         let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         symlink(checkout.join("deployments"), site.path("deployments"))?;
@@ -218,17 +218,6 @@ impl Drop for Site {
         // The script stops a fourth coordinator only by name, and there may be none.
         let _ = self.shell("deployments/scripts/stop-services.sh coordinator-4");
         let _ = self.shell("deployments/scripts/stop-services.sh");
-    }
-}
-
-/// The first of a row of free ports, below those that the system gives to outgoing connections and
-/// above those of the other clusters under test.
-fn free_ports() -> anyhow::Result<u16> {
-    loop {
-        let first = 30_000 + u16::try_from(getrandom::u32()? % 2_700)?;
-        if (first..first + PORTS).all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok()) {
-            return Ok(first);
-        }
     }
 }
 

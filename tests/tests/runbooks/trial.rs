@@ -8,7 +8,7 @@ use aureole_servers::{Minio, Postgres};
 use aureole_tests::{PATIENCE, eventually, plugin};
 use serde_json::json;
 
-use crate::{D, Site, free_ports};
+use crate::{D, PORTS, Site};
 
 /// Stops the trial's processes when a test fails.
 struct Trial<'a>(&'a Site);
@@ -77,7 +77,7 @@ async fn a_backup_is_tried_beside_the_live_cluster_and_changes_nothing_there() -
     let newer = archived_proof(&live, &postgres, &live_db).await?;
     let blobs = objects(&minio, "blobs")?;
 
-    let port = free_ports()?.to_string();
+    let port = aureole_servers::free_ports(PORTS)?.to_string();
     let restore = |database: &str, prefix: &str| {
         let store = format!("{}/{prefix}", Minio::BUCKET);
         let values = [

@@ -6,7 +6,7 @@
 )]
 
 use std::collections::BTreeSet;
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::mpsc;
 use std::time::Duration;
@@ -44,12 +44,6 @@ fn config(folder: &Path, internal: SocketAddr) -> Config {
     config
 }
 
-/// A free port.
-fn free() -> SocketAddr {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    listener.local_addr().unwrap()
-}
-
 /// Sends an empty message to a member's Raft and returns the refusal.
 async fn raft(address: SocketAddr) -> Status {
     let endpoint = Endpoint::from_shared(format!("http://{address}")).unwrap();
@@ -71,7 +65,7 @@ async fn desk(address: SocketAddr) -> Status {
 #[test]
 fn raft_is_answered_while_the_runtime_of_the_process_has_no_thread_left() {
     let folder = tempfile::tempdir().unwrap();
-    let internal = free();
+    let internal = aureole_servers::free_address().unwrap();
     let (node, caller) = (runtime(), runtime());
     let member = node
         .block_on(Node::start(config(folder.path(), internal)))

@@ -121,7 +121,8 @@ struct Running {
 
 impl Running {
     async fn start(dir: &Path, name: &str) -> Self {
-        Self::at(dir, name, "127.0.0.1:0").await
+        let address = aureole_servers::free_address().unwrap();
+        Self::at(dir, name, &address.to_string()).await
     }
 
     async fn at(dir: &Path, name: &str, address: &str) -> Self {

@@ -133,8 +133,7 @@ impl Group {
         let dir = tempfile::tempdir()?;
         let mut founders = BTreeMap::new();
         for id in 1..=3_u64 {
-            let free = std::net::TcpListener::bind("127.0.0.1:0")?;
-            founders.insert(id, free.local_addr()?.to_string());
+            founders.insert(id, aureole_servers::free_address()?.to_string());
         }
         let (mut members, mut depots) = (Vec::new(), Vec::new());
         for (id, address) in &founders {

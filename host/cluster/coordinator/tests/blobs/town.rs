@@ -138,7 +138,7 @@ impl BlobCluster {
     pub(crate) async fn start(&mut self, id: u64) {
         let dir = self.dir.path().join(id.to_string());
         let known = self.addresses.lock().unwrap().get(&id).cloned();
-        let listen = known.unwrap_or_else(|| "127.0.0.1:0".to_owned());
+        let listen = known.unwrap_or_else(|| aureole_servers::free_address().unwrap().to_string());
         let listener = TcpListener::bind(&listen).await.unwrap();
         let address = listener.local_addr().unwrap();
         self.addresses

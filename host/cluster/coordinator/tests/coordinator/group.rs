@@ -15,7 +15,7 @@ use aureole_coordinator::{
 };
 use aureole_ledger::commands::SubmitTask;
 use aureole_ledger::{Digest, Millis, Outcome, Priority, Reading, TaskId, TenantId};
-use aureole_servers::free_port;
+use aureole_servers::free_address;
 use aureole_store::Depot;
 use hyper_util::rt::TokioIo;
 use tempfile::TempDir;
@@ -185,7 +185,6 @@ impl Group {
 
     /// Creates the slots of a group without starting any member.
     pub(crate) async fn seated(members: u64, snapshot_every: u64) -> Self {
-        aureole_servers::raise_open_file_limit();
         let mut group = Self {
             seats: BTreeMap::new(),
             wires: Wires::default(),
@@ -205,7 +204,7 @@ impl Group {
 
     /// Makes a seat with an address of its own.
     pub(crate) async fn seat(&mut self, id: u64) -> String {
-        let address = SocketAddr::from(([127, 0, 0, 1], free_port().unwrap()));
+        let address = free_address().unwrap();
         let seat = MemberSlot {
             address,
             running: None,

@@ -41,9 +41,7 @@ fn a_password_is_in_no_form_of_the_configuration() {
 
 #[tokio::test]
 async fn a_server_that_is_not_there_is_an_outage_and_no_reason_not_to_start() {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let port = listener.local_addr().unwrap().port();
-    drop(listener);
+    let port = aureole_servers::free_port().unwrap();
     let place = at(&format!("postgres://aureole@127.0.0.1:{port}/history"));
     let archive = open_archive(&place).await.unwrap();
     // The circuit breaker opens after several failed calls; later calls do not wait.

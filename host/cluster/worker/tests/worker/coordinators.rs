@@ -85,7 +85,7 @@ pub struct Heard(mpsc::UnboundedReceiver<Said>);
 impl Coordinators {
     /// Starts a server on a free port.
     pub async fn start() -> (Self, Heard, SocketAddr) {
-        Self::start_at("127.0.0.1:0".parse().unwrap()).await
+        Self::start_at(aureole_servers::free_address().unwrap()).await
     }
 
     /// Starts a server at an address.

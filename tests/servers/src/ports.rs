@@ -1,0 +1,76 @@
+//! Ports for servers that bind them later, or again after a restart.
+
+use std::hash::{BuildHasher as _, RandomState};
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
+use std::ops::Range;
+
+use anyhow::bail;
+
+/// These are below the ports of outgoing connections, one of which could take the port of a server that is down, and
+/// below those that `aureole dev` picks for a cluster.
+const PORTS: Range<u16> = 11_000..15_000;
+
+/// Returns a free TCP port, which no other test gets until this process ends.
+///
+/// # Errors
+/// When all ports are taken.
+pub fn free_port() -> anyhow::Result<u16> {
+    free_ports(1)
+}
+
+/// Returns the loopback address with a [`free_port`].
+///
+/// # Errors
+/// When all ports are taken.
+pub fn free_address() -> anyhow::Result<SocketAddr> {
+    Ok((Ipv4Addr::LOCALHOST, free_port()?).into())
+}
+
+/// Returns the first of `count` consecutive free TCP ports, which no other test gets until this process ends.
+///
+/// # Errors
+/// When there are no such ports.
+pub fn free_ports(count: u16) -> anyhow::Result<u16> {
+    crate::raise_open_file_limit();
+    let starts = PORTS.start..=PORTS.end - count;
+    // A random start makes it unlikely that a client left over from an earlier run reaches the new server.
+    let random = usize::try_from(RandomState::new().hash_one(()) % starts.len() as u64)?;
+    for first in starts.clone().skip(random).chain(starts) {
+        match (first..first + count).map(reserve).collect() {
+            Ok(sockets) => {
+                Vec::leak(sockets);
+                return Ok(first);
+            }
+            Err(error) if error.kind() == io::ErrorKind::AddrInUse => {}
+            Err(error) => return Err(error.into()),
+        }
+    }
+    bail!("could not find {count} consecutive free ports in {PORTS:?}")
+}
+
+/// Binds the UDP port of the same number as a lock. It holds across processes, and leaves the TCP port free.
+fn reserve(port: u16) -> io::Result<UdpSocket> {
+    let lock = UdpSocket::bind((Ipv4Addr::LOCALHOST, port))?;
+    TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
+    Ok(lock)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn no_port_is_given_twice_although_nothing_listens_on_it() -> anyhow::Result<()> {
+        let mut given = BTreeSet::new();
+        for count in [1, 3].repeat(200) {
+            let first = free_ports(count)?;
+            for port in first..first + count {
+                assert!(given.insert(port), "{port} was given twice");
+            }
+        }
+        Ok(())
+    }
+}
