@@ -67,7 +67,7 @@ fn within(files: Option<u64>, most: u32) -> u32 {
 mod tests {
     //! A port's connection limit under low and high limits of open files.
 
-    use super::{INTERNAL_MAX, WANTED, within};
+    use super::*;
 
     #[test]
     fn a_port_gets_a_quarter_of_the_files_up_to_its_own_limit() {

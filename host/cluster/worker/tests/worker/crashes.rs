@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use aureole_store::{Digest, Secret};
 use aureole_worker::child::Kind;
-use aureole_worker::{ChildCommand, Error, ExitReport, Provers, ProversConfig, Sandboxes};
+use aureole_worker::{ChildCommand, Error, ExitReport, Provers, Sandboxes};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::sync::oneshot;
 
@@ -124,7 +124,7 @@ async fn a_child_out_of_memory_is_told_apart_from_a_crash() {
     let fixture = Fixture::new("memory");
     let with_memory = |memory_bytes| {
         let config = fixture.provers_config();
-        let config = ProversConfig {
+        let config = aureole_worker::ProversConfig {
             address_bytes: memory_bytes,
             threads: 1,
             ..config
