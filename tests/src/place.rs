@@ -87,6 +87,9 @@ fn named(variable: &str) -> anyhow::Result<Option<PathBuf>> {
 /// # Errors
 /// When `AUREOLE_RELEASED` names no file, or the commit cannot be built.
 pub fn released_binary() -> anyhow::Result<PathBuf> {
+    // Two builds at once would share a folder, which the first to end removes.
+    static BUILD: std::sync::Mutex<()> = std::sync::Mutex::new(());
+    let _alone = BUILD.lock();
     let found = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/released/program.sh"))
         .arg(target_dir()?)
         .stderr(std::process::Stdio::inherit())
