@@ -7,9 +7,9 @@ use std::ops::Range;
 
 use anyhow::bail;
 
-/// These are below the ports of outgoing connections, one of which could take the port of a server that is down, and
-/// below those that `aureole dev` picks for a cluster.
-const PORTS: Range<u16> = 11_000..15_000;
+/// These are below the ports of outgoing connections, one of which could take the port of a server that is down.
+/// Ten rounds of the cluster tests take thousands of them.
+const PORTS: Range<u16> = 11_000..32_000;
 
 /// Returns a free TCP port, which no other test gets until this process ends.
 ///
