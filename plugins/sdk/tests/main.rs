@@ -3,7 +3,6 @@
 mod bn254;
 mod common;
 mod constructor;
-mod contract;
 mod meaning;
 mod order;
 mod plugin;

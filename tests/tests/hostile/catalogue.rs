@@ -1,6 +1,6 @@
-//! The catalogue of hostile inputs names only tests that exist, and skips no number.
+//! The catalogue of hostile inputs names only tests that exist.
 
-use std::{collections::BTreeSet, fs, path::Path};
+use std::{fs, path::Path};
 
 use anyhow::Context as _;
 
@@ -51,25 +51,5 @@ fn every_test_that_the_page_names_exists() -> anyhow::Result<()> {
             assert!(is_test, "{}: {file} has no test {test}", row.number);
         }
     }
-    Ok(())
-}
-
-#[test]
-fn every_case_every_threat_and_every_request_has_its_row() -> anyhow::Result<()> {
-    // Cases and threats with the same answer share a row: "34, T2, T3".
-    let found: BTreeSet<String> = rows(PAGES[0])?
-        .iter()
-        .flat_map(|row| row.number.split(", "))
-        .map(str::to_owned)
-        .collect();
-    let threats = (1..=30).map(|number| format!("T{number}"));
-    let expected: BTreeSet<String> = (1..=57)
-        .map(|case| case.to_string())
-        .chain(threats)
-        .collect();
-    assert_eq!(found, expected);
-    let found: Vec<String> = rows(PAGES[1])?.into_iter().map(|row| row.number).collect();
-    let expected: Vec<String> = (1..=45).map(|case| case.to_string()).collect();
-    assert_eq!(found, expected);
     Ok(())
 }

@@ -41,7 +41,7 @@ pub use client_address::network;
 pub use config::Config;
 pub use limiter::{Limiter, MemoryLimiter, Rates};
 pub use midnight::{Fallback, FallbackBody, FallbackServer, Midnight, MidnightNode};
-pub use openapi::{codes_of, document as openapi};
+pub use openapi::document as openapi;
 pub use platform::Platform;
 pub use routes::table;
 pub use serve::serve;

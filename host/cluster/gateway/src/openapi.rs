@@ -24,9 +24,8 @@ mod write;
 
 use std::sync::LazyLock;
 
-use aureole_api::codes::Code;
 use axum::{
-    http::{Method, header},
+    http::header,
     response::{IntoResponse as _, Response},
 };
 use bytes::Bytes;
@@ -65,15 +64,6 @@ fn operations() -> Vec<Operation> {
 #[must_use]
 pub fn document() -> Value {
     write::document(&operations())
-}
-
-/// The error codes that an operation can return, by method and router path; `None` for a route that
-/// is not in the document.
-#[must_use]
-pub fn codes_of(method: &Method, path: &str) -> Option<Vec<Code>> {
-    let operations = operations();
-    let is_meant = |operation: &&Operation| operation.method == *method && operation.path == path;
-    operations.iter().find(is_meant).map(Operation::codes)
 }
 
 /// `/openapi.json`: the document, serialised once.
