@@ -114,3 +114,25 @@ impl Inner {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use aureole_ledger::Digest;
+
+    use super::*;
+
+    #[test]
+    fn a_claim_has_the_words_that_released_leaders_stored() {
+        let facts = CircuitFacts {
+            circuit_digest: Digest::from_bytes([1; 32]),
+            key_digest: Digest::from_bytes([0xab; 32]),
+            report: Digest::from_bytes([2; 32]),
+            k: 4,
+            proof_bytes: 0,
+            memory_bytes: 0,
+            work: 0,
+        };
+        let stored = format!("the worker made key {}", "ab".repeat(32));
+        assert_eq!(claim(&facts), stored);
+    }
+}

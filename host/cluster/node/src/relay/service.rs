@@ -258,3 +258,13 @@ fn written(answer: &impl serde::Serialize) -> Result<Vec<u8>, Problem> {
     serde_json::to_vec(answer)
         .map_err(|_| Problem::new(codes::node::INTERNAL, "cannot serialize the answer"))
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_unknown_verb_is_refused_and_recognised_by_the_words_of_released_programs() {
+        let released = "is unknown or has unexpected arguments";
+        assert_eq!(super::UNKNOWN_VERB, released);
+        assert!(super::unknown("NewVerb").message().contains(released));
+    }
+}
