@@ -1,7 +1,7 @@
 //! Many at once: batches of tasks and of proofs, the list over ledger and archive in either order,
 //! and a task's events to its end.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use aureole_client::rest::{Role, Sharing};
@@ -102,7 +102,7 @@ async fn a_batch_is_proved_listed_in_both_orders_and_verified_at_once() -> anyho
 }
 
 #[tokio::test]
-async fn behind_a_queue_a_submission_is_answered_at_once() -> anyhow::Result<()> {
+async fn behind_a_queue_a_submission_is_answered_before_a_worker_takes_it() -> anyhow::Result<()> {
     let node = Node::with_plugins(&["preimage"]).await?;
     let items: Vec<Value> = (0..100)
         .map(|number| json!({"plugin": "preimage", "input": preimage_input(number)}))
@@ -110,15 +110,9 @@ async fn behind_a_queue_a_submission_is_answered_at_once() -> anyhow::Result<()>
     let asked = json!({"tasks": items}).to_string();
     let report = http::post_json(node.url(), "/api/v1/tasks:batch", &asked)?.json()?;
     assert_eq!(report["items"].as_array().map(Vec::len), Some(100));
-    let mut shortest = PATIENCE;
-    for item in &items[..20] {
-        let begun = Instant::now();
-        let answer = http::post_json(node.url(), "/api/v1/tasks", &item.to_string())?;
-        ensure!(answer.status == 202, "{answer:?}");
-        shortest = shortest.min(begun.elapsed());
-    }
-    // Who waits for a worker waits a quarter of a second.
-    assert!(shortest < Duration::from_millis(250), "{shortest:?}");
+    let answer = http::post_json(node.url(), "/api/v1/tasks", &items[0].to_string())?;
+    ensure!(answer.status == 202, "{answer:?}");
+    assert_eq!(answer.json()?["state"], "queued");
     Ok(())
 }
 

@@ -112,20 +112,20 @@ async fn a_member_is_added_removed_and_led_to_under_load() {
 }
 
 #[tokio::test]
-async fn leadership_goes_round_and_takes_less_than_an_election() {
+async fn leadership_goes_round_and_needs_no_second_election() {
     let group = Group::of(3).await;
-    let mut shortest = std::time::Duration::MAX;
+    let mut terms = Vec::new();
     for round in 0..6_u64 {
         let leader = group.leader().await;
         let next = leader.id() % 3 + 1;
-        let begun = std::time::Instant::now();
         let status = leader.transfer_leader(next).await.unwrap();
         group.submit(numbered(round)).await;
-        shortest = shortest.min(begun.elapsed());
+        terms.push(status.term);
         assert!(status.leader == Some(next), "{status:?}");
     }
-    // An election takes the lease and a wait, 900 ms at least. On a busy machine some rounds take as long.
-    assert!(shortest.as_millis() < 700, "{shortest:?}");
+    // A member that kept the old leader's lease would refuse its vote, and the successor would need another term.
+    // On a busy machine some rounds need one anyway.
+    assert!(terms.windows(2).any(|it| it[1] == it[0] + 1), "{terms:?}");
     assert_eq!(group.agree().await, 6);
     group.shutdown().await;
 }

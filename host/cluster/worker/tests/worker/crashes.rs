@@ -2,7 +2,7 @@
 
 use std::io::{Read, Write};
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use aureole_store::{Digest, Secret};
 use aureole_worker::child::Kind;
@@ -201,14 +201,9 @@ fn a_child_without_a_parent_ends_soon_even_while_it_works() {
     assert_eq!(receive(&mut child), r#""ready""#);
     send(&mut child, r#"{"generate_params":{"k_min":18,"k_max":18}}"#);
     assert_eq!(receive(&mut child), r#"{"params":{"k":18}}"#);
-    let start = Instant::now();
     drop(child.stdin.take());
-    child.wait().unwrap();
-    assert!(
-        start.elapsed() < Duration::from_secs(2),
-        "{:?}",
-        start.elapsed()
-    );
+    let result = child.wait_with_output().unwrap().stdout;
+    assert!(result.is_empty(), "the child finished its work first");
 }
 
 /// Provers whose processes are a shell script.
