@@ -8,6 +8,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
+use lzma_rust2::XzReader;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -109,16 +110,19 @@ impl ReleasedData {
     /// When it is damaged or cannot be unpacked.
     pub async fn open(archive: &Path) -> anyhow::Result<Self> {
         let kept = Self::new().await?;
+        // GNU tar would start the program `xz`, which the README's tests must not need.
+        let packed = fs::read(archive).with_context(|| archive.display().to_string())?;
+        let mut plain = tempfile::NamedTempFile::new()?;
+        std::io::copy(&mut XzReader::new(&packed[..], false), &mut plain)?;
         let unpack = [
             "--extract",
-            "--xz",
             "--preserve-permissions",
             "--no-same-owner",
             "--file",
         ];
         run(Command::new("tar")
             .args(unpack)
-            .arg(archive)
+            .arg(plain.path())
             .arg("--directory")
             .arg(kept.path()))?;
         Ok(kept)
