@@ -38,7 +38,7 @@ pub(crate) fn target_dir() -> anyhow::Result<PathBuf> {
 fn built(path: PathBuf) -> anyhow::Result<PathBuf> {
     if !path.is_file() {
         bail!(
-            "{} is not there: run `cargo xtask test`, which builds it",
+            "{} is not there: run this test with `cargo xtask test --test PROGRAM`, which builds it",
             path.display()
         );
     }

@@ -149,14 +149,14 @@ impl Need {
         );
         match self {
             Self::Namespaces | Self::Mount | Self::Container => {
-                "sudo --preserve-env env PATH=\"$PATH\" cargo xtask test".to_owned()
+                "sudo --preserve-env env PATH=\"$PATH\" cargo xtask test --suite NAME".to_owned()
             }
             Self::Minio | Self::Go | Self::Registry => {
-                format!("{install}; install micromamba; cargo xtask test")
+                format!("{install}; install micromamba; cargo xtask test --suite NAME")
             }
-            Self::Browser => format!("{install} npm && cargo xtask test"),
+            Self::Browser => format!("{install} npm && cargo xtask test --suite NAME"),
             Self::Schemathesis | Self::Generator | Self::Zig | Self::Foundry => {
-                format!("{install} && cargo xtask test")
+                format!("{install} && cargo xtask test --suite NAME")
             }
             _ => install,
         }

@@ -5,7 +5,7 @@ use crate::{EventCounts, Invariant, Profile, World};
 /// The variable that names one seed.
 const SEED: &str = "AUREOLE_SIM_SEED";
 
-/// The variable that limits each run to its first few seeds. `cargo xtask test` sets it, unless it has `--all`.
+/// The variable that limits each run to its first few seeds. The suite `core` sets it.
 const FEW: &str = "AUREOLE_SIM_FEW";
 const FEW_SEEDS: u64 = 5;
 

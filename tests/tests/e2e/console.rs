@@ -1,6 +1,6 @@
 //! The console in a real browser, before a real node: its story is told by `tests/console/story.mjs`.
 //!
-//! `cargo xtask test` finds or installs Chromium and what drives it. The pictures of every page, wide,
+//! The suite `core` finds or installs Chromium and what drives it. The pictures of every page, wide,
 //! narrow and dark, are left in `target/console` to be looked at.
 
 use std::collections::BTreeMap;

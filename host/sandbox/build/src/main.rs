@@ -39,6 +39,7 @@ fn main() -> anyhow::Result<()> {
         match what.as_str() {
             "first-party" => first_party(&cargo()?)?,
             "fixtures" => fixtures(&cargo()?, &[])?,
+            "bundled" => bundled(&workspace)?,
             // Builds for size take much less time.
             "short" => with_bundled(
                 &cargo()?.optimized_for_size(),
@@ -63,7 +64,7 @@ fn main() -> anyhow::Result<()> {
                 edit(&next()?, next()?.as_ref(), next()?.as_ref())?;
             }
             _ => bail!(
-                "unknown argument `{what}`: give first-party, fixtures, short, benches, long, zkir, lower or edit"
+                "unknown argument `{what}`: give first-party, fixtures, bundled, short, benches, long, zkir, lower or edit"
             ),
         }
     }
@@ -110,7 +111,7 @@ fn fixtures(cargo: &Workspace, without: &[&str]) -> anyhow::Result<()> {
     build(cargo, "tests/fixtures", "target/plugins/fixtures", without)
 }
 
-/// The fixtures for halo2-axiom, which take minutes to compile. Only the tests of `tests/long.txt` need them.
+/// The fixtures for halo2-axiom, which take minutes to compile. No suite that gates a change needs them.
 const OF_AXIOM: [&str; 4] = [
     "aureole-base",
     "aureole-memory",
@@ -120,8 +121,12 @@ const OF_AXIOM: [&str; 4] = [
 
 /// Provides some of the fixtures, and the first-party plugins that the program contains.
 fn with_bundled(cargo: &Workspace, without: &[&str]) -> anyhow::Result<()> {
-    let workspace = cargo.root();
     fixtures(cargo, without)?;
+    bundled(cargo.root())
+}
+
+fn bundled(workspace: &Path) -> anyhow::Result<()> {
+    fs::create_dir_all(workspace.join("target/plugins"))?;
     let root = std::env::var_os("AUREOLE_MODULES").map_or(workspace.into(), PathBuf::from);
     for entry in fs::read_dir(root.join("plugins/bundled"))? {
         let (path, name) = entry.map(|it| (it.path(), it.file_name()))?;

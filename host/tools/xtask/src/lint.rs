@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 
+use anyhow::Context as _;
+
 use crate::{shell, tidy, tools};
 
 const PYPI: [&str; 2] = ["ruff==0.17.8", "mypy==2.5.0"];
@@ -41,6 +43,9 @@ const OUTSIDE: [(&str, &[&str]); 2] = [
 /// Which lints to run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
+    /// Only these parts [default: text, clippy and outside]
+    #[arg(conflicts_with_all = ["no_clippy", "all"])]
+    parts: Vec<Part>,
     /// Leave out clippy, the only lint that takes minutes
     #[arg(long)]
     no_clippy: bool,
@@ -49,25 +54,52 @@ pub(crate) struct Options {
     all: bool,
 }
 
-/// Runs the lints, the fast ones first. The scripts' linters are fetched and run while clippy compiles.
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+enum Part {
+    /// Format, house rules, links, Python and JavaScript
+    Text,
+    /// Clippy for the workspace
+    Clippy,
+    /// Clippy for the crates outside the workspace
+    Outside,
+    /// Check that every crate and test compiles for a Mac
+    Macos,
+    /// Write the manual to target/book
+    Book,
+}
+
+/// Runs the lints, the fast ones first.
 pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
+    let parts: &[Part] = match &options.parts[..] {
+        [] if options.no_clippy => &[Part::Text],
+        [] if options.all => &[Part::Text, Part::Clippy, Part::Outside, Part::Macos],
+        [] => &[Part::Text, Part::Clippy, Part::Outside],
+        parts => parts,
+    };
+    parts.iter().try_for_each(|part| match part {
+        Part::Text => text(workspace),
+        Part::Clippy => clippy(workspace),
+        Part::Outside => outside(workspace),
+        Part::Macos => for_macos(workspace),
+        Part::Book => book(workspace),
+    })
+}
+
+fn text(workspace: &Path) -> anyhow::Result<()> {
     format(workspace)?;
     shell::step("checking the house rules and the manual's links");
     tidy::run(workspace)?;
     let unlinted = std::fs::read_to_string(workspace.join(UNLINTED))?;
     let mut files = tidy::tracked(workspace)?;
     files.retain(|file| workspace.join(file).is_file());
-    let lint_scripts = || {
-        python(workspace, &scripts(&files, &unlinted, &["py"]))?;
-        let endings = ["js", "mjs", "cjs", "ts", "mts"];
-        let all = scripts(&files, "", &endings);
-        javascript(workspace, &scripts(&files, &unlinted, &endings), &all)
-    };
-    if options.no_clippy {
-        return lint_scripts();
-    }
+    python(workspace, &scripts(&files, &unlinted, &["py"]))?;
+    let endings = ["js", "mjs", "cjs", "ts", "mts"];
+    let all = scripts(&files, "", &endings);
+    javascript(workspace, &scripts(&files, &unlinted, &endings), &all)
+}
+
+fn clippy(workspace: &Path) -> anyhow::Result<()> {
     shell::step("linting Rust");
-    tools::rust_target(workspace, "wasm32-unknown-unknown")?;
     let mut clippy = shell::cargo(workspace);
     clippy.args([
         "clippy",
@@ -76,17 +108,32 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         crate::test::PROGRAMS,
         crate::prover::MODULES,
     ]);
-    shell::run_beside(clippy.args(DENY), lint_scripts)?;
+    shell::run(clippy.args(DENY))
+}
+
+fn outside(workspace: &Path) -> anyhow::Result<()> {
+    shell::step("linting the Rust outside the workspace");
+    tools::rust_target(workspace, "wasm32-unknown-unknown")?;
     for (manifest, arguments) in OUTSIDE {
         let mut clippy = shell::cargo(workspace);
         clippy.args(["clippy", "--locked", "--target-dir=target"]);
         clippy.args(["--manifest-path", manifest]);
         shell::run(clippy.args(arguments).args(DENY))?;
     }
-    if options.all {
-        for_macos(workspace)?;
-    }
     Ok(())
+}
+
+fn book(workspace: &Path) -> anyhow::Result<()> {
+    shell::step("writing the manual as a book");
+    let folder = workspace.join("target/tools/mdbook");
+    let mut program = folder.join("bin/mdbook");
+    if shell::on_path("mdbook") {
+        program = "mdbook".into();
+    } else if !program.is_file() {
+        tools::conda(&folder, &["mdbook"])
+            .context("mdBook is missing: run `cargo install --locked mdbook`")?;
+    }
+    shell::run(shell::command(program, workspace).args(["build", "docs"]))
 }
 
 /// Nothing is linked, so build scripts get a compiler for C that does nothing, and need no SDK of Apple's.

@@ -27,6 +27,7 @@ mod semver;
 mod shell;
 mod test;
 mod tidy;
+mod times;
 mod tools;
 mod verifier;
 mod wasm;
@@ -47,7 +48,7 @@ struct Arguments {
 enum Verb {
     /// Build a node, start it, make a proof and verify it
     Demo(demo::Options),
-    /// Build what the tests need, and run them
+    /// Test the main path, or run other suites of tests/suites.toml
     Test(test::Options),
     /// Check format, lints and types of all languages, and the house rules
     Lint(lint::Options),

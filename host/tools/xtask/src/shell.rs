@@ -1,13 +1,26 @@
-//! Runs other programs, shows their commands, and names the command in errors.
+//! Runs other programs, shows their commands and times, and names the command in errors.
 
+use std::ffi::{OsStr, OsString};
 use std::path::Path;
 use std::process::Command;
+use std::time::Instant;
 
 use anyhow::{Context as _, anyhow, bail};
 
+use crate::times::{self, Times};
+
 /// The cargo that runs this task, in the workspace.
 pub(crate) fn cargo(workspace: &Path) -> Command {
-    let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    command(cargo_program(), workspace)
+}
+
+pub(crate) fn cargo_program() -> OsString {
+    std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into())
+}
+
+/// A program that runs in the workspace, and may start cargo.
+pub(crate) fn command(program: impl AsRef<OsStr>, workspace: &Path) -> Command {
+    let mut command = Command::new(program);
     command.current_dir(workspace);
     // What cargo says of this very process must not leak into the builds it starts: there are build
     // scripts that look at it, and everything above them would be built anew.
@@ -42,15 +55,23 @@ pub(crate) fn run_all(mut commands: impl Iterator<Item = Command>) -> anyhow::Re
 
 /// Runs a command with its output shown, and fails unless it succeeds.
 pub(crate) fn run(command: &mut Command) -> anyhow::Result<()> {
-    let shown = shown(command);
+    run_timed(command).map(drop)
+}
+
+/// As [`run`], and returns the times. Those of a second or more are shown.
+pub(crate) fn run_timed(command: &mut Command) -> anyhow::Result<Times> {
+    let (shown, begun) = (shown(command), Instant::now());
     eprintln!("    {shown}");
-    let status = command
-        .status()
-        .with_context(|| format!("could not start `{shown}`"))?;
+    let child = command.spawn();
+    let child = child.with_context(|| format!("could not start `{shown}`"))?;
+    let (status, times) = times::wait(&child, begun)?;
+    if times.clock.as_secs() > 0 {
+        eprintln!("{times}  {shown:.160}");
+    }
     if !status.success() {
         bail!("`{shown}` ended with {status}");
     }
-    Ok(())
+    Ok(times)
 }
 
 /// Runs a command while `work` is done, waits for both, and fails unless both succeed.

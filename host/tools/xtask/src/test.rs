@@ -1,32 +1,22 @@
-//! `cargo xtask test`: prepares what the tests start (servers, plugins, the node), then runs all
-//! tests.
+//! `cargo xtask test`: runs suites of `tests/suites.toml`, or the tests that cargo's arguments name.
 
-mod all;
-mod long;
-mod quick;
+mod batch;
+mod programs;
+mod record;
 pub(crate) mod runner;
 mod skips;
+mod table;
 
 use std::path::Path;
-use std::process::Command;
+use std::time::Instant;
 
-use aureole_servers::Need;
+use anyhow::ensure;
 
-use crate::{modules, shell, tools};
+use crate::{demo, lint, shell, tidy};
+use batch::Batch;
+use record::Record;
 use runner::Runner;
-
-/// How many tests run at a time, unless the caller's environment says it.
-const THREADS: &str = "RUST_TEST_THREADS";
-
-/// What only the long tests need.
-const FOR_LONG: [Need; 6] = [
-    Need::Arm,
-    Need::Container,
-    Need::Generator,
-    Need::Go,
-    Need::Schemathesis,
-    Need::WebKit,
-];
+use table::{Suite, Table};
 
 /// Makes cargo build the benches of `tests/bench/node` and the programs of `tests/src/bin`, which no test starts.
 pub(crate) const PROGRAMS: &str = "--features=aureole-tests/programs";
@@ -34,101 +24,128 @@ pub(crate) const PROGRAMS: &str = "--features=aureole-tests/programs";
 /// What to run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
+    /// Run this suite of tests/suites.toml; may be repeated [default: main]
+    #[arg(long, value_name = "NAME", group = "choice")]
+    suite: Vec<String>,
+    /// Run the suites that every change must pass, except those that have passed with these files
+    #[arg(long, group = "choice")]
+    gate: bool,
+    /// Run all suites, except those that have passed with these files
+    #[arg(long, group = "choice")]
+    all: bool,
     /// Only what a commit should pass first: format, house rules, the tests that need no node, and
     /// one proof. It reuses the demo's build
-    #[arg(long, conflicts_with = "arguments")]
+    #[arg(long, group = "choice")]
     quick: bool,
-    /// Also the long tests, which tests/long.txt lists, and with all WebAssembly built from its sources
+    /// Compile the suites' tests, check the table against them, and list them instead of running them
     #[arg(long, conflicts_with_all = ["quick", "arguments"])]
-    all: bool,
+    list: bool,
     /// Fail if a test is skipped because this machine lacks a tool or a right
     #[arg(long)]
     no_skips: bool,
     /// Arguments handed to `cargo test`, such as a test's name or `-p PACKAGE`
-    #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+    #[arg(trailing_var_arg = true, allow_hyphen_values = true, group = "choice")]
     arguments: Vec<String>,
 }
 
-/// Runs all tests, or those that the arguments name.
+/// Runs the tests that the options choose.
 pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     aureole_servers::raise_open_file_limit();
+    if !options.arguments.is_empty() {
+        return through_cargo(workspace, options);
+    }
+    let table = Table::read(workspace)?;
     if options.quick {
-        return quick::run(workspace);
+        return quick(workspace, &table);
     }
-    let runs_all = options.arguments.is_empty();
-    let without_long = runs_all && !options.all;
-    // Which tools the chosen tests need shows when they run, so the runner installs those.
-    let runner = Runner::new(!runs_all, without_long)?;
-    let fresh = options
-        .all
-        .then(|| modules::build(workspace, &[]))
-        .transpose()?;
-    let fresh = fresh.as_deref().map(|folder| (modules::VARIABLE, folder));
-    // Tools are fetched while the processors compile.
-    std::thread::scope(|scope| {
-        if runs_all {
-            let mut needs = Need::ALL.to_vec();
-            needs.retain(|need| !(without_long && FOR_LONG.contains(need)));
-            scope.spawn(move || tools::install(&needs));
-        }
-        build(workspace, without_long, fresh)
-    })?;
-    let cargo_test = || {
-        let mut test = shell::cargo(workspace);
-        test.arg("test").envs(fresh);
-        if std::env::var_os(THREADS).is_none() {
-            test.env(THREADS, threads());
-        }
-        if without_long {
-            test.env("AUREOLE_SIM_FEW", "1");
-        }
-        if !options.names_a_package() {
-            test.args(["--workspace", "--no-fail-fast"]);
-        }
-        test
-    };
-    let with_runner = || {
-        let mut test = cargo_test();
-        test.args(["--config", &runner.setting()]);
-        test
-    };
-    let tested = if runs_all {
-        // Under a runner, rustdoc would run all examples of a crate in one process.
-        let mut examples = cargo_test();
-        all::run(workspace, without_long, with_runner, examples.arg("--doc"))
-    } else {
-        shell::step("running the tests");
-        shell::run(with_runner().args(&options.arguments))
-    };
-    if without_long {
-        eprintln!("{}", long::NOTE);
+    let mut suites = options.suites(&table)?;
+    if options.list {
+        return Batch::new(workspace, &table, &suites).list();
     }
-    let skipped = skips::conclude(&runner.skips()?, options.no_skips);
-    tested.and(skipped)
+    if options.gate || options.all {
+        let record = Record::new(workspace);
+        suites.retain(|suite| record.get(&suite.name).is_none());
+    }
+    let (mut failed, mut skips) = (Vec::new(), Vec::new());
+    // The gate's suites share the processors: some wait while others compute.
+    for suites in suites.chunk_by(|one, next| one.gate && next.gate) {
+        let (record, begun) = (Record::new(workspace), Instant::now());
+        for suite in suites {
+            record.remove(&suite.name)?;
+        }
+        let outcomes = Batch::new(workspace, &table, suites).run();
+        let minutes = begun.elapsed().as_secs_f64() / 60.0;
+        let shared = match suites.len() {
+            1 => String::new(),
+            count => format!(" for {count} suites"),
+        };
+        for suite in suites {
+            let own = || outcomes.iter().filter(|it| it.counts_for(suite));
+            if own().any(|it| !it.result.passed) {
+                failed.push(suite.name.as_str());
+            } else if own().all(|it| it.result.skips.is_empty()) {
+                let tests: usize = own().map(|it| it.tests).sum();
+                let note = format!("{tests} tests, {minutes:.1} minutes{shared}");
+                record.add(&suite.name, &note)?;
+            }
+        }
+        skips.extend(outcomes.into_iter().flat_map(|it| it.result.skips));
+    }
+    let skipped = skips::conclude(&skips, options.no_skips);
+    show_suites(&table, &Record::new(workspace));
+    ensure!(failed.is_empty(), "failed suites: {}", failed.join(", "));
+    skipped
 }
 
-/// Four tests for each processor: most of them wait for elections, leases and disks.
-fn threads() -> String {
-    let processors = std::thread::available_parallelism().map_or(1, usize::from);
-    processors.saturating_mul(4).to_string()
+fn show_suites(table: &Table, record: &Record) {
+    shell::step(
+        "suites: run one with `cargo xtask test --suite NAME`, those with * with --gate, or all with --all",
+    );
+    for suite in &table.suites {
+        let mark = if suite.gate { '*' } else { ' ' };
+        let passed = record
+            .get(&suite.name)
+            .map(|note| format!("PASSED: {note}"));
+        let text = passed.as_ref().unwrap_or(&suite.about);
+        eprintln!("  {mark} {:<14} {text}", suite.name);
+    }
 }
 
-/// Builds what tests start. The node and the plugins are built side by side, because each build has stretches
-/// in which it uses one processor.
-fn build(workspace: &Path, without_long: bool, fresh: Option<(&str, &Path)>) -> anyhow::Result<()> {
+fn quick(workspace: &Path, table: &Table) -> anyhow::Result<()> {
+    lint::format(workspace)?;
+    shell::step("checking the house rules and the manual's links");
+    tidy::run(workspace)?;
+    demo::prove_once(workspace)?;
+    shell::step("running the tests that need no node");
+    let mut chosen = std::collections::BTreeSet::from(demo::PACKAGES.map(String::from));
+    for target in &table.targets {
+        if table.quick.contains(&target.name) {
+            chosen.extend([format!("--package={}", target.package), target.flag.clone()]);
+        }
+    }
+    shell::run(
+        shell::cargo(workspace)
+            .args(["test", "--no-fail-fast"])
+            .args(chosen),
+    )
+}
+
+/// The needs of these tests are unknown, so all plugins are built, and the runner installs the tools.
+fn through_cargo(workspace: &Path, options: &Options) -> anyhow::Result<()> {
+    let runner = Runner::new()?;
     shell::step("building the node and the plugins that the tests start");
-    let cargo_build = |which: &str| {
-        let mut cargo = shell::cargo(workspace);
-        shell::run(cargo.envs(fresh).args(["build", "--workspace", which]))
-    };
-    let mut plugins = Command::new(std::env::current_exe()?.with_file_name("aureole-build"));
-    plugins.current_dir(workspace);
-    // `cargo run` would build it with other features.
-    cargo_build("--bin=aureole-build")?;
-    // The tests must upload the same first-party plugins that the program contains.
-    plugins.envs(fresh);
-    let which = if without_long { "short" } else { "long" };
-    shell::run_beside(plugins.arg(which), || cargo_build("--bins"))
+    shell::run_beside(programs::plugin_builder(workspace)?.arg("long"), || {
+        shell::run(shell::cargo(workspace).args(programs::BUILD_NODE))
+    })?;
+    shell::step("running the tests");
+    let mut test = shell::cargo(workspace);
+    test.args(["test", "--config", &runner.setting()]);
+    runner::set_threads(&mut test, runner::WAITING_TESTS);
+    if !options.names_a_package() {
+        test.args(["--workspace", "--no-fail-fast"]);
+    }
+    let tested = shell::run(test.args(&options.arguments));
+    tested.and(skips::conclude(&runner.skips()?, options.no_skips))
 }
 
 /// Builds plugins of this repository: the `first-party` ones into `target/plugins`, and the `fixtures` that only
@@ -142,6 +159,20 @@ pub(crate) fn build_plugins(workspace: &Path, which: &[&str]) -> anyhow::Result<
 // === impl Options ===
 
 impl Options {
+    fn suites<'a>(&self, table: &'a Table) -> anyhow::Result<Vec<&'a Suite>> {
+        if self.gate || self.all {
+            return Ok(table
+                .suites
+                .iter()
+                .filter(|it| it.gate || self.all)
+                .collect());
+        }
+        if self.suite.is_empty() {
+            return Ok(vec![table.suite(table::MAIN)?]);
+        }
+        self.suite.iter().map(|name| table.suite(name)).collect()
+    }
+
     fn names_a_package(&self) -> bool {
         let mut arguments = self.arguments.iter();
         arguments.any(|argument| argument == "-p" || argument == "--package")

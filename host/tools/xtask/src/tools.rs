@@ -194,7 +194,7 @@ pub(crate) fn npm(folder: &Path, packages: &[&str]) -> anyhow::Result<()> {
 }
 
 /// Makes an environment with these packages of conda-forge.
-fn conda(folder: &Path, packages: &[&str]) -> anyhow::Result<()> {
+pub(crate) fn conda(folder: &Path, packages: &[&str]) -> anyhow::Result<()> {
     let is_installed = |name: &&str| Command::new(name).arg("--version").output().is_ok();
     let program = ["micromamba", "conda"].into_iter().find(is_installed);
     let mut create = Command::new(program.context("install micromamba or conda")?);

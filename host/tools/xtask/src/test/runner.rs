@@ -1,4 +1,4 @@
-//! Cargo's runner for test programs. It reports a test that lacks a tool or a right as skipped.
+//! Runs a test program, for a suite or for cargo. A test that lacks a tool or a right is reported as skipped.
 //!
 //! Rust's test harness has no way to skip a test at run time. Such a test fails with
 //! [`Need::missing`], and the runner finds that error in the harness's report.
@@ -9,16 +9,21 @@ use std::fs::{self, OpenOptions};
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
+use std::sync::Mutex;
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, anyhow, ensure};
 use aureole_servers::Need;
 use serde_json::json;
 use tempfile::TempDir;
 
 use super::skips::{Report, Skip};
+use crate::times::{self, Times};
 use crate::tools;
+
+/// Tests at a time for each processor: most of them wait for elections, leases and disks.
+pub(super) const WAITING_TESTS: usize = 4;
 
 /// The exit code of a test program in which tests failed.
 const TESTS_FAILED: i32 = 101;
@@ -32,12 +37,6 @@ pub(crate) struct Options {
     /// File to which skipped tests are appended
     #[arg(long)]
     skips: PathBuf,
-    /// Install the tools that tests lack, and run those tests again
-    #[arg(long)]
-    install: bool,
-    /// Leave out the program's long tests
-    #[arg(long)]
-    without_long: bool,
     program: PathBuf,
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     arguments: Vec<OsString>,
@@ -46,34 +45,34 @@ pub(crate) struct Options {
 /// The runner as `cargo xtask test` hands it to cargo.
 pub(super) struct Runner {
     folder: TempDir,
-    install: bool,
-    without_long: bool,
+}
+
+/// How a program ended. The default is a failure.
+#[derive(Default)]
+pub(super) struct RunResult {
+    /// Whether each test passed or was skipped.
+    pub(super) passed: bool,
+    pub(super) skips: Vec<Skip>,
+    pub(super) times: Times,
 }
 
 // === impl Runner ===
 
 impl Runner {
     /// Copies this program, because cargo replaces it while the tests run.
-    pub(super) fn new(install: bool, without_long: bool) -> anyhow::Result<Self> {
+    pub(super) fn new() -> anyhow::Result<Self> {
         let program = std::env::current_exe()?;
         let folder = tempfile::tempdir_in(program.with_file_name(""))?;
         fs::copy(program, folder.path().join("runner"))?;
         fs::write(folder.path().join("skips"), "")?;
-        Ok(Self {
-            folder,
-            install,
-            without_long,
-        })
+        Ok(Self { folder })
     }
 
     /// The value for cargo's `--config`.
     pub(super) fn setting(&self) -> String {
         let file = |name| self.folder.path().join(name).display().to_string();
         let (runner, skips) = (file("runner"), file("skips"));
-        let mut words = vec![&runner, "run-test-program", "--skips", &skips];
-        words.extend(self.install.then_some("--install"));
-        words.extend(self.without_long.then_some("--without-long"));
-        words.push("--");
+        let words = [&runner, "run-test-program", "--skips", &skips, "--"];
         format!("target.'cfg(all())'.runner={}", json!(words))
     }
 
@@ -87,29 +86,53 @@ impl Runner {
 /// Runs a test program, and fails if a test failed for another reason than a missing need.
 pub(crate) fn run(options: &Options) -> anyhow::Result<()> {
     let program = || Command::new(&options.program);
-    let mut first = program();
-    if options.without_long {
-        first.args(super::long::skips(&options.program));
-    }
-    let (mut passed, mut skips) = run_once(first.args(&options.arguments))?;
-    let mut tried = BTreeSet::new();
-    // A test names only the first thing that it lacks.
-    while let Some(need) = untried(&skips, &tried).filter(|_| options.install) {
-        tried.insert(need);
-        tools::install(&[need]);
-        if need.require().is_ok() {
-            let again = skips.extract_if(.., |skip| skip.need == need);
-            let again: Vec<String> = again.map(|skip| skip.test).collect();
-            let (passed_again, still) = run_once(program().arg("--exact").args(again))?;
-            passed &= passed_again;
-            skips.extend(still);
-        }
-    }
+    let mut result = run_once(program().args(&options.arguments))?;
+    repeat_with_tools(&mut result, || {
+        let mut again = program();
+        again.arg("--include-ignored");
+        again
+    })?;
+    eprintln!("{}  {}", result.times, options.program.display());
     let mut file = OpenOptions::new().append(true).open(&options.skips)?;
-    for skip in skips {
+    for skip in result.skips {
         writeln!(file, "{skip}")?;
     }
-    ensure!(passed, "{} failed", options.program.display());
+    ensure!(result.passed, "{} failed", options.program.display());
+    Ok(())
+}
+
+/// Sets how many tests run at a time, unless the caller's environment says it.
+pub(super) fn set_threads(command: &mut Command, per_processor: usize) {
+    const THREADS: &str = "RUST_TEST_THREADS";
+    if std::env::var_os(THREADS).is_none() {
+        let processors = std::thread::available_parallelism().map_or(1, usize::from);
+        command.env(THREADS, (processors * per_processor).to_string());
+    }
+}
+
+/// Installs the tools that skipped tests lack, and runs those tests again.
+pub(super) fn repeat_with_tools(
+    result: &mut RunResult,
+    program: impl Fn() -> Command,
+) -> anyhow::Result<()> {
+    // Two programs that run side by side may lack the same tool.
+    static INSTALLING: Mutex<()> = Mutex::new(());
+    let mut tried = BTreeSet::new();
+    // A test names only the first thing that it lacks.
+    while let Some(need) = untried(&result.skips, &tried) {
+        tried.insert(need);
+        let alone = INSTALLING.lock();
+        tools::install(&[need]);
+        drop(alone);
+        if need.require().is_ok() {
+            let tests = result.skips.extract_if(.., |skip| skip.need == need);
+            let again = run_once(program().arg("--exact").args(tests.map(|skip| skip.test)))?;
+            result.passed &= again.passed;
+            result.skips.extend(again.skips);
+            result.times.clock += again.times.clock;
+            result.times.processor += again.times.processor;
+        }
+    }
     Ok(())
 }
 
@@ -118,8 +141,9 @@ fn untried(skips: &[Skip], tried: &BTreeSet<Need>) -> Option<Need> {
     needs.find(|need| !tried.contains(need))
 }
 
-/// Shows a program's output, and returns whether it passed and which tests it skipped.
-fn run_once(program: &mut Command) -> anyhow::Result<(bool, Vec<Skip>)> {
+/// Runs a test program, and shows its output.
+pub(super) fn run_once(program: &mut Command) -> anyhow::Result<RunResult> {
+    let begun = Instant::now();
     let child = program.stdout(Stdio::piped()).spawn();
     let mut child = child.with_context(|| format!("could not start {program:?}"))?;
     let output = child.stdout.take().context("its output cannot be read")?;
@@ -128,6 +152,7 @@ fn run_once(program: &mut Command) -> anyhow::Result<(bool, Vec<Skip>)> {
         let mut lines = BufReader::new(output).split(b'\n').map_while(Result::ok);
         lines.try_for_each(|line| sender.send(String::from_utf8_lossy(&line).into_owned()))
     });
+    let ended = std::thread::spawn(move || times::wait(&child, begun));
     let mut report = Report::default();
     let mut has_ended = false;
     loop {
@@ -135,18 +160,22 @@ fn run_once(program: &mut Command) -> anyhow::Result<(bool, Vec<Skip>)> {
             Ok(line) if report.holds_back(&line) => {}
             Ok(line) => println!("{line}"),
             // A process that a test left behind may keep the pipe open.
-            Err(RecvTimeoutError::Timeout) if !has_ended => has_ended = child.try_wait()?.is_some(),
+            Err(RecvTimeoutError::Timeout) if !has_ended => has_ended = ended.is_finished(),
             Err(_) => break,
         }
     }
-    let status = child.wait()?;
+    let (status, times) = ended.join().map_err(|_| anyhow!("a thread panicked"))??;
     let sorted = report.sort();
     print!("{}", sorted.text);
     if status.code().is_none() {
         eprintln!("the test program ended with {status}");
     }
     let only_skips = status.code() == Some(TESTS_FAILED) && sorted.only_skips;
-    Ok((status.success() || only_skips, sorted.skips))
+    Ok(RunResult {
+        passed: status.success() || only_skips,
+        skips: sorted.skips,
+        times,
+    })
 }
 
 #[cfg(test)]
@@ -167,9 +196,9 @@ mod tests {
 
     #[test]
     fn a_program_with_only_skips_passes_unless_it_crashes() -> anyhow::Result<()> {
-        let (passed, skips) = run_once(&mut lacking("exit 101"))?;
+        let RunResult { passed, skips, .. } = run_once(&mut lacking("exit 101"))?;
         assert_eq!((passed, skips.len()), (true, 1));
-        assert!(!run_once(&mut lacking("kill -KILL $$"))?.0);
+        assert!(!run_once(&mut lacking("kill -KILL $$"))?.passed);
         Ok(())
     }
 }
