@@ -16,33 +16,63 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  test:
-    name: Lint, build and test
+  plan:
+    name: Choose the suites
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 5
+    outputs:
+      suites: ${{ steps.table.outputs.suites }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      # A pull request gets the suites that gate a change. The main branch and a release get all.
+      - name: Read the table
+        id: table
+        shell: python
+        run: |
+          import json, os, tomllib
+          with open("tests/suites.toml", "rb") as file:
+              table = tomllib.load(file)
+          every = os.environ["GITHUB_EVENT_NAME"] != "pull_request"
+          names = [name for name, suite in table.items() if isinstance(suite, dict) and (every or suite.get("gate"))]
+          with open(os.environ["GITHUB_OUTPUT"], "a") as output:
+              print(f"suites={json.dumps(names)}", file=output)
+
+  suite:
+    name: Suite ${{ matrix.suite }}
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: ${{ fromJSON(needs.plan.outputs.suites) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
           # The newest release is built from the history, for the story of a rolling restart.
           fetch-depth: 0
-      - name: Install mdBook
-        run: cargo install --locked --version 0.5.2 mdbook
+      # A cache for each suite would exceed GitHub's quota. Two suites save the dependencies that most others need.
+      - uses: Swatinem/rust-cache@779680da715d629ac1d338a641029a2f4372abb5 # v2.8.2
+        with:
+          shared-key: ${{ matrix.suite == 'interfaces' && 'interfaces' || 'core' }}
+          save-if: ${{ github.ref == 'refs/heads/main' && (matrix.suite == 'core' || matrix.suite == 'interfaces') }}
       - name: Let the tests install their tools with conda
         run: echo "$CONDA/condabin" >> "$GITHUB_PATH"
       # As root, because a skipped test fails the run, and some tests cut links and mount disks.
-      - name: Lint and test
-        run: sudo --preserve-env env PATH="$PATH" HOME="$HOME" .ci/run --all
-      - name: Upgrade from the released program, and simulate more clusters
-        run: |
-          as_root() { sudo --preserve-env env PATH="$PATH" HOME="$HOME" "$@"; }
-          as_root cargo xtask test --no-skips --test cluster -- --ignored an_upgrade_from_the_released_program
-          as_root AUREOLE_TEST_ROUNDS=10 cargo xtask test --test simnet
+      - name: Run the suite
+        env:
+          SUITE: ${{ matrix.suite }}
+        run: sudo --preserve-env env PATH="$PATH" HOME="$HOME" .ci/run --suite "$SUITE"
+      - name: Let the cache read the files that root wrote
+        run: sudo chown --recursive "$USER" target "$HOME/.cargo"
       # What a browser showed of the console, of a run that failed too.
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: ${{ !cancelled() }}
         with:
-          name: console
+          name: console-${{ matrix.suite }}
           path: target/console
           if-no-files-found: ignore
 
@@ -74,21 +104,6 @@ jobs:
           aureole verify proof
       - name: Prove on a node
         run: cargo xtask demo
-
-  benches:
-    name: Compile the benches and fuzzers that have workspaces of their own
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          persist-credentials: false
-      - name: Check
-        run: |
-          cargo check --locked --manifest-path tests/bench/peers/Cargo.toml
-          cargo check --locked --manifest-path tests/bench/large/Cargo.toml
-          cargo check --locked --manifest-path tests/midnight/Cargo.toml
-          cargo check --locked --manifest-path tests/fuzz/libfuzzer/Cargo.toml --features prover
 
   deployments:
     name: Validate deployments
