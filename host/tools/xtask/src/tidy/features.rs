@@ -19,7 +19,15 @@ pub(super) fn check(workspace: &Path) -> anyhow::Result<Vec<String>> {
     let demo = packages(workspace, &demo::PACKAGES, "normal,build")?;
     let node = packages(workspace, &["--workspace"], "normal,build")?;
     let tests = packages(workspace, &["--workspace"], "normal,build,dev")?;
-    Ok([after_demo(&demo, &node), breaches(&node, &tests)].concat())
+    let mut found = BTreeSet::from_iter(after_demo(&demo, &node));
+    // A macro's copy of a package may have the demo's features, and hide that the program's copy has more.
+    let linked = |selection| packages(workspace, selection, "normal,no-proc-macro");
+    found.extend(after_demo(
+        &linked(&demo::PACKAGES)?,
+        &linked(&["--workspace"])?,
+    ));
+    found.extend(breaches(&node, &tests));
+    Ok(found.into_iter().collect())
 }
 
 /// Each package with its version and features, as this selection and these kinds of dependencies make them.
