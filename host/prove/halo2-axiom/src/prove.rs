@@ -1,6 +1,11 @@
 //! The two calls that prove. `None` leaves the proof to stock, and then nothing was drawn or written.
 
-use std::{any::Any, marker::PhantomData, mem};
+use std::{
+    any::Any,
+    marker::PhantomData,
+    mem,
+    sync::atomic::{AtomicBool, Ordering::Relaxed},
+};
 
 use aureole_ir::{CheckedCircuit, Phases};
 use aureole_kernels::{Arithmetic, Field as _, Wiped};
@@ -153,7 +158,12 @@ fn logged(circuit: Result<CheckedCircuit, String>) -> Option<CheckedCircuit> {
         .err()
         .cloned()
         .map_or(Prover::Aureole, Prover::Stock);
-    tracing::debug!(target: "aureole", %prover, "create_proof");
+    // The first proof of each prover is logged at info, because some servers log their requests at debug.
+    static IS_LOGGED: [AtomicBool; 2] = [AtomicBool::new(false), AtomicBool::new(false)];
+    match IS_LOGGED[usize::from(circuit.is_ok())].swap(true, Relaxed) {
+        false => tracing::info!(target: "aureole", %prover, "create_proof"),
+        true => tracing::debug!(target: "aureole", %prover, "create_proof"),
+    }
     circuit.ok()
 }
 

@@ -19,7 +19,7 @@ use std::{
 
 use aureole_ir::{self as ir, CheckedCircuit};
 use aureole_kernels::Vesta;
-use aureole_openings::Ipa;
+use aureole_openings::{Ipa, library::Prover};
 use aureole_plonk::{Budget, Generators};
 
 use self::{own::OwnKey, record::Recorded};
@@ -152,7 +152,7 @@ where
     T: TranscriptWrite<C, E>,
     W: Circuit<C::Scalar>,
 {
-    tracing::debug!(target: "aureole", prover = ?key, "create_proof");
+    own::log(&key.prover());
     let key = key.0.as_ref().ok()?;
     if key.params != sample(params) {
         return Some(Err(own::other_parameters()));
@@ -206,6 +206,11 @@ fn uses_v1<C: CurveAffine, W: Circuit<C::Scalar>>() -> bool {
 }
 
 impl<T> Part<T> {
+    fn prover(&self) -> Prover {
+        let reason = self.0.as_ref().err().cloned();
+        reason.map_or(Prover::Aureole, Prover::Stock)
+    }
+
     pub(crate) fn is_ours(&self) -> bool {
         self.0.is_ok()
     }
@@ -226,10 +231,7 @@ impl<T> Clone for Part<T> {
 /// Names the prover, as the library's log does.
 impl<T> fmt::Debug for Part<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.0 {
-            Ok(_) => f.write_str("aureole"),
-            Err(reason) => write!(f, "stock ({reason})"),
-        }
+        write!(f, "{}", self.prover())
     }
 }
 

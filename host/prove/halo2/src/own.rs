@@ -1,10 +1,18 @@
 //! Our prover behind stock's signatures: a key from a recording, and a proof with stock's checks in stock's order.
 
-use std::{io, marker::PhantomData, mem, sync::Arc};
+use std::{
+    io,
+    marker::PhantomData,
+    mem,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
+};
 
 use aureole_ir::CheckedCircuit;
 use aureole_kernels::{Arithmetic, Column, Vesta};
-use aureole_openings::Ipa;
+use aureole_openings::{Ipa, library::Prover};
 use aureole_plonk::{Budget, Generators, KeyCommitments};
 use halo2_proofs::{
     arithmetic::CurveAffine,
@@ -111,5 +119,15 @@ impl OwnKey {
             &mut Randomness(next_u64),
         )
         .map_err(convert::stock_error)
+    }
+}
+
+/// Says which prover makes a proof.
+pub(crate) fn log(prover: &Prover) {
+    // The first proof of each prover is logged at info, because some servers log their requests at debug.
+    static IS_LOGGED: [AtomicBool; 2] = [AtomicBool::new(false), AtomicBool::new(false)];
+    match IS_LOGGED[usize::from(*prover == Prover::Aureole)].swap(true, Relaxed) {
+        false => tracing::info!(target: "aureole", %prover, "create_proof"),
+        true => tracing::debug!(target: "aureole", %prover, "create_proof"),
     }
 }

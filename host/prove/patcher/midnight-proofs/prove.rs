@@ -1,6 +1,13 @@
 //! `create_proof`: the choice of the prover, and a proof by ours that reads upstream's key in place.
 
-use std::{marker::PhantomData, mem, sync::Arc};
+use std::{
+    marker::PhantomData,
+    mem,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
+};
 
 use aureole_ir::{self as ir, CheckedCircuit};
 use aureole_kernels::{Arithmetic, Bls12381, Wiped};
@@ -43,7 +50,12 @@ impl<'a, F: WithSmallOrderMulGroup<3>, CS: PolynomialCommitmentScheme<F>> Prover
         let ours = Self::new(params, pk);
         let reason = ours.as_ref().err().cloned();
         let prover = reason.map_or(library::Prover::Aureole, library::Prover::Stock);
-        tracing::debug!(target: "aureole", %prover, "create_proof");
+        // The first proof of each prover is logged at info, because some servers log their requests at debug.
+        static IS_LOGGED: [AtomicBool; 2] = [AtomicBool::new(false), AtomicBool::new(false)];
+        match IS_LOGGED[usize::from(ours.is_ok())].swap(true, Relaxed) {
+            false => tracing::info!(target: "aureole", %prover, "create_proof"),
+            true => tracing::debug!(target: "aureole", %prover, "create_proof"),
+        }
         ours.ok()
     }
 

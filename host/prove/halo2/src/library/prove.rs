@@ -30,7 +30,7 @@ pub fn create_proof<
     mut rng: R,
     transcript: &mut T,
 ) -> Result<(), Error> {
-    tracing::debug!(target: "aureole", prover = %pk.prover(), "create_proof");
+    own::log(&pk.prover());
     let (own, vk) = match &pk.0 {
         Key::Own { written, .. } if **written != key::written(params) => {
             return Err(own::other_parameters());

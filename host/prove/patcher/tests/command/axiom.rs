@@ -44,7 +44,11 @@ fn compare(version: &str, curves: &str, features: &str) {
     let patched = run();
     let (logs, rest): (Vec<_>, Vec<_>) = patched.lines().partition(|it| it.contains("prover="));
     assert_eq!(rest, Vec::from_iter(stock.lines()), "{version}");
-    assert_eq!(logs, PROVERS.map(|it| format!("create_proof prover={it}")));
+    let levels = ["INFO", "DEBUG", "INFO", "DEBUG", "DEBUG", "DEBUG"]
+        .iter()
+        .zip(PROVERS);
+    let expected = levels.map(|(level, it)| format!("{level} create_proof prover={it}"));
+    assert_eq!(logs, Vec::from_iter(expected));
 }
 
 #[test]

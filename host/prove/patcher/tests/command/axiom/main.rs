@@ -35,7 +35,7 @@ impl log::Log for Printer {
 
     fn log(&self, line: &log::Record<'_>) {
         if line.target() == "aureole" {
-            println!("{}", line.args());
+            println!("{} {}", line.level(), line.args());
         }
     }
 

@@ -73,7 +73,7 @@ impl log::Log for Watcher {
 
     fn log(&self, line: &log::Record<'_>) {
         if line.target() == "aureole" {
-            *LOG.lock().unwrap() += &line.args().to_string();
+            *LOG.lock().unwrap() += &format!("{} {}", line.level(), line.args());
         }
     }
 
