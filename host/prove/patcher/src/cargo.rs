@@ -1,7 +1,7 @@
 //! What cargo says about the workspace: its packages, and which of them depends on which.
 
 use std::{
-    collections::VecDeque,
+    collections::{BTreeSet, VecDeque},
     env,
     path::{Path, PathBuf},
     process::Command,
@@ -12,6 +12,9 @@ use serde_json::Value;
 
 /// The oldest Rust that compiles the prover.
 const RUST_MINOR_MIN: u32 = 88;
+
+/// Where a plugin keeps its copy of Aureole's SDK.
+pub(crate) const SDK_FOLDER: &str = ".aureole-sdk";
 
 /// The output of `cargo metadata`, with all features.
 pub(crate) struct Graph(pub(crate) Value);
@@ -70,6 +73,44 @@ pub(crate) fn check_compiler(root: &Path) -> Result<()> {
     Ok(())
 }
 
+/// The name and version of each crate that some build of the workspace compiles.
+pub(crate) struct Built(pub(crate) BTreeSet<[String; 2]>);
+
+impl Built {
+    /// A lock file and `cargo metadata` also have the crates that only a weak feature, `NAME?/FEATURE`, mentions.
+    pub(crate) fn of(here: &Path, root: &Path) -> Result<Self> {
+        let manifest = format!("--manifest-path={}", root.join("Cargo.toml").display());
+        let arguments = [
+            "tree",
+            "--locked",
+            "--workspace",
+            "--all-features",
+            "--target=all",
+            "--prefix=none",
+            "--color=never",
+            &manifest,
+        ];
+        let tree = output("cargo", &arguments, here)
+            .or_else(|error| output("cargo", &arguments, outside(root)).or(Err(error)))?;
+        let crates = tree.lines().filter_map(|line| {
+            let (name, rest) = line.split_once(" v")?;
+            Some([name, rest.split(' ').next()?].map(str::to_owned))
+        });
+        Ok(Self(crates.collect()))
+    }
+
+    pub(crate) fn has(&self, package: &Value) -> bool {
+        self.0
+            .contains(&["name", "version"].map(|it| text(package, it).to_owned()))
+    }
+}
+
+/// A folder in which cargo takes the registry in place of the workspace's vendored sources, which may lack a crate.
+/// Cargo reads the configuration that names them only if it starts inside the workspace.
+fn outside(root: &Path) -> &Path {
+    root.ancestors().last().unwrap_or(root)
+}
+
 impl Graph {
     /// Fails rather than change the lock file, if there is one.
     pub(crate) fn locked(root: &Path) -> Result<Self> {
@@ -84,12 +125,13 @@ impl Graph {
         Self::read(root, &[])
     }
 
-    /// As [`Graph::resolved`], but with the registry in place of the workspace's vendored sources. Cargo reads the
-    /// configuration that names them only if it starts inside the workspace.
+    /// As [`Graph::resolved`], but with the registry in place of the workspace's vendored sources.
     pub(crate) fn resolved_without_vendor(root: &Path) -> Result<Self> {
         let manifest = root.join("Cargo.toml");
-        let outside = root.ancestors().last().unwrap_or(root);
-        Self::read(outside, &["--manifest-path", &manifest.to_string_lossy()])
+        Self::read(
+            outside(root),
+            &["--manifest-path", &manifest.to_string_lossy()],
+        )
     }
 
     /// Only the members of the workspace that another manifest belongs to.
@@ -139,6 +181,10 @@ impl Graph {
         for user in self.packages() {
             let lines = list(user, "dependencies").iter();
             for line in lines.filter(|line| line["name"] == package["name"]) {
+                // Release 0.1.2 of `aureole plugin build` gave a plugin's SDK the path of our copy.
+                if line["source"].is_null() && folder_of(user).iter().any(|it| it == SDK_FOLDER) {
+                    continue;
+                }
                 // A crate may depend on two halo2s, under different names or for different purposes.
                 let has_name = |edge: &Value| match line["rename"].as_str() {
                     Some(name) => edge["name"] == name.replace('-', "_"),

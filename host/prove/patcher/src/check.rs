@@ -7,7 +7,8 @@ use anyhow::{Result, bail, ensure};
 use crate::{
     VERSION,
     cargo::text,
-    edits::{CRATES, Edits, is_optional},
+    copy,
+    edits::{CRATES, Edits, has_prover},
     files,
     origin::Patched,
     plan::Plan,
@@ -30,25 +31,9 @@ impl Findings {
         let mut findings = Self::default();
         for workspace in workspaces {
             for patched in Patched::all(project, workspace) {
-                findings.add(
-                    &patched,
-                    project.record.allowed.contains(&patched.origin.spec()),
-                )?;
+                findings.add(project, &patched)?;
             }
-            let meant = project.halo2s(workspace);
-            for [name, version, _] in workspace.lock.packages() {
-                let is_meant = match is_optional(&name) {
-                    true => meant
-                        .iter()
-                        .any(|it| it["name"] == name && it["version"] == version),
-                    false => project.record.is_meant(&name, &version),
-                };
-                if CRATES.contains(&&name[..]) && !is_meant {
-                    findings
-                        .notes
-                        .insert(format!("Left unpatched: {name} {version}."));
-                }
-            }
+            findings.name_provers(project, workspace);
         }
         for other in project.repository.unpatched(project, &mut findings.notes) {
             findings.faults.insert(format!(
@@ -59,7 +44,41 @@ impl Findings {
         Ok(findings)
     }
 
-    fn add(&mut self, patched: &Patched<'_>, is_allowed: bool) -> Result<()> {
+    /// Names each halo2 that a build has without our code.
+    fn name_provers(&mut self, project: &Project, workspace: &Workspace) {
+        let (mut has_ours, mut has_left) = (false, false);
+        for package in workspace.graph.packages() {
+            let (name, version) = (text(package, "name"), text(package, "version"));
+            if !CRATES.contains(&name) || !workspace.built.has(package) {
+                continue;
+            }
+            if project.has(package) {
+                has_ours |= has_prover(name);
+            } else {
+                has_left |= has_prover(name);
+                self.notes
+                    .insert(format!("Left unpatched: {name} {version}."));
+            }
+        }
+        self.notes.extend(workspace.other_provers());
+        let manifest = project.shown(&workspace.root.join("Cargo.toml"));
+        match (has_ours, has_left) {
+            (true, _) => {}
+            (false, true) => {
+                _ = self
+                    .notes
+                    .insert(format!("No build of {manifest} has Aureole's prover."))
+            }
+            (false, false) => {
+                self.faults.insert(format!(
+                    "no build of {manifest} has Aureole's prover, or a halo2 that could get it. \
+                     Run `aureole-patch undo` in that workspace."
+                ));
+            }
+        }
+    }
+
+    fn add(&mut self, project: &Project, patched: &Patched<'_>) -> Result<()> {
         let (origin, spec) = (patched.origin, patched.origin.spec());
         let edits = Edits::of(&origin.name)?;
         let features = patched
@@ -67,28 +86,43 @@ impl Findings {
             .graph
             .resolution(patched.package, "features");
         let faults = edits.faults(&origin.version, |name| features.iter().any(|it| it == name));
+        let is_tested = edits.is_tested(&origin.version);
+        let is = if is_tested { "is" } else { "may still be" };
         let mut faults = Vec::from_iter(
             faults
                 .iter()
-                .map(|it| format!("{origin} is unsound: {it}.")),
+                .map(|it| format!("{origin} {is} unsound: {it}.")),
         );
         let mut notes = Vec::new();
         match probe::news(patched) {
             Ok(News::Nothing) => {}
             Ok(News::Yanked) => faults.push(format!("{origin} was yanked from its registry.")),
             Ok(News::Newer(newer)) => notes.push(format!(
-                "{origin} is behind the newer {newer}. To take that, run `aureole-patch cargo update {spec}`."
+                "{origin} is behind the newer {newer}. To take that, run `aureole-patch cargo update {spec}` beside {}.",
+                project.shown(&patched.workspace.root.join("Cargo.lock"))
             )),
             Err(error) => notes.push(format!("Not checked: whether {origin} was yanked or has an update ({error}).")),
         }
-        if patched.is_fork()? {
+        let sources = patched.sources()?;
+        if !is_tested {
+            notes.push(format!(
+                "{origin} is newer than this command. The files that our code replaces are unchanged, \
+                 but we have not tested it: verify a proof."
+            ));
+            if project.record.verifier && origin.name == "halo2_proofs" {
+                notes.push(format!("{origin} keeps upstream's verifier, because `--verifier` needs a tested release."));
+            }
+        } else if copy::is_fork(origin, &sources) {
             notes.push(format!("{origin} is a fork: its sources differ from that release, and changes.diff does not show how."));
-            notes.extend(edits.reader_of_keys(&patched.sources()?).map(|file| {
-                format!("{origin} uses the proving key's polynomials in {file}. With our prover they are empty.")
-            }));
         }
+        notes.extend(
+            edits
+                .conflicts(&sources)
+                .iter()
+                .map(|it| format!("Forced: {origin}. {it}")),
+        );
         self.notes.extend(notes);
-        if is_allowed {
+        if project.record.allowed.contains(&spec) {
             self.notes
                 .extend(faults.iter().map(|it| format!("Allowed: {it}")));
         } else if !faults.is_empty() {
@@ -143,12 +177,15 @@ pub(crate) fn run(project: &Project) -> Result<String> {
         );
     }
     let findings = Findings::new(project, &workspaces)?;
+    notes.extend(findings.notes);
     ensure!(
         findings.faults.is_empty(),
-        Vec::from_iter(findings.faults).join("\nerror: ")
+        "{}{}",
+        Vec::from_iter(findings.faults).join("\nerror: "),
+        String::from_iter(notes.iter().map(|it| format!("\n{it}")))
     );
-    notes.extend(findings.notes);
     let verdict = match notes.is_empty() {
+        _ if plan.crates.is_empty() => "No crate is patched, as `--leave` asks.",
         true => "The patch is used, unchanged and up to date.",
         false => "The patch is used, and its folder is as the command wrote it.",
     };

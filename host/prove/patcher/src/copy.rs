@@ -26,6 +26,15 @@ pub(crate) fn is_released(origin: &Origin, sources: &Files) -> bool {
     Sources::of(&origin.name, &origin.version, sources) == Sources::Released
 }
 
+/// The command has no digest of a later release, so it takes one from crates.io for the published crate.
+pub(crate) fn is_fork(origin: &Origin, sources: &Files) -> bool {
+    match Sources::of(&origin.name, &origin.version, sources) {
+        Sources::Released => false,
+        Sources::Unknown => !origin.is_from_crates_io(),
+        _ => true,
+    }
+}
+
 /// Whether this is an optional crate that our edits do not fit. It stays as it is, and its halo2 still gets our prover.
 pub(crate) fn is_skipped(workspace: &Workspace, package: &Json) -> bool {
     let (name, version) = (text(package, "name"), text(package, "version"));
@@ -74,7 +83,7 @@ pub(crate) fn read(package: &Json, at: &Path) -> Result<Files> {
 /// Cargo checks vendored files only when it compiles them, and its own unpacked files never.
 fn local_edit(package: &Json, sources: &Files) -> Option<String> {
     let (folder, origin) = (folder_of(package), origin_of(package));
-    let is_released = is_released(&origin, sources);
+    let is_fork = is_fork(&origin, sources);
     let file = if origin.source.is_empty() {
         None
     } else if let Ok(sums) = fs::read(folder.join(".cargo-checksum.json")) {
@@ -88,7 +97,7 @@ fn local_edit(package: &Json, sources: &Files) -> Option<String> {
             sum.is_string() && *sum != files::digest(with_lf) && *sum != files::digest(&raw)
         });
         edited.map(|(name, _)| name.clone())
-    } else if origin.source.starts_with("git+") && !is_released {
+    } else if origin.source.starts_with("git+") && is_fork {
         let changed = repository::git(folder, &["ls-files", "-z", "--modified", "--others"]);
         changed?
             .split('\0')
@@ -97,7 +106,7 @@ fn local_edit(package: &Json, sources: &Files) -> Option<String> {
     } else {
         None
     };
-    file.or_else(|| (origin.is_from_crates_io() && !is_released).then(|| "a source file".into()))
+    file.or_else(|| (origin.is_from_crates_io() && is_fork).then(|| "a source file".into()))
 }
 
 fn origin_of(package: &Json) -> Origin {
@@ -121,9 +130,13 @@ pub(crate) fn from_cargo(
 ) -> Result<(Origin, Files)> {
     let (mut origin, from) = (origin_of(package), folder_of(package));
     let edits = Edits::of(&origin.name)?;
-    let mut needs = list(package, "dependencies").iter();
+    let needs = |name: &str| {
+        list(package, "dependencies")
+            .iter()
+            .any(|it| it["name"] == name)
+    };
     ensure!(
-        needs.all(|it| it["name"] != "aureole-plonk"),
+        !needs("aureole-plonk"),
         "it is Aureole's patch from {}; remove that line from `[patch]`, run `cargo fetch`, and try again",
         if origin.source.is_empty() {
             "another folder"
@@ -132,7 +145,12 @@ pub(crate) fn from_cargo(
         }
     );
     ensure!(
-        edits.versions().contains(&&origin.version[..]),
+        origin.name != "halo2_proofs" || needs("pasta_curves") || !needs("halo2curves"),
+        "it comes from PSE's fork, which the command cannot patch; \
+         to prove its circuits on a node, try `aureole plugin new NAME --from FOLDER`"
+    );
+    ensure!(
+        edits.model(&origin.version).is_some(),
         "this command knows only the versions {}; a newer `aureole-patch` may know yours",
         edits.versions().join(", ")
     );
@@ -152,26 +170,23 @@ pub(crate) fn from_cargo(
     origin.checksum = workspace.lock.checksum(&origin);
     origin.digest = files::tree_digest(&sources);
 
-    // An earlier `--force` holds for as long as the fork stays the same.
-    if !force
-        && project
-            .record
-            .crates
-            .iter()
-            .all(|it| it.digest != origin.digest)
-    {
-        if let Some(file) = edits.reader_of_keys(&sources) {
-            bail!(
-                "it is a fork whose {file} uses the proving key's polynomials, as one does that stores keys. \
-                 With our prover they are empty. If your program never runs that code, add `--force`"
-            );
-        }
-        let unreleased = edits.unreleased(&sources);
+    let conflicts = edits.conflicts(&sources).join(" ");
+    if !conflicts.is_empty() {
         ensure!(
-            unreleased.is_empty(),
-            "it is a fork: no release has its {}. Our prover would ignore what was changed there. \
-             If you have checked that keys and proofs are still upstream's, add `--force`",
-            unreleased.join(", ")
+            edits.is_tested(&origin.version),
+            "it is newer than this command. {conflicts} That may be a fix, so `--force` does not apply; \
+             install a newer `aureole-patch`"
+        );
+        // An earlier `--force` holds for as long as the fork stays the same.
+        ensure!(
+            force
+                || project
+                    .record
+                    .crates
+                    .iter()
+                    .any(|it| it.digest == origin.digest),
+            "it is a fork. {conflicts} Add `--force` only if you have checked that its keys and proofs are still \
+             upstream's, and that your program never reads or stores the proving key's polynomials"
         );
     }
     Ok((origin, sources))
@@ -195,7 +210,7 @@ pub(crate) fn from_folder(project: &Project, origin: &Origin) -> Result<(Origin,
         "the copy of {origin} was changed; {RESTORE}"
     );
     ensure!(
-        is_released(origin, &sources) || !origin.is_from_crates_io(),
+        !is_fork(origin, &sources) || !origin.is_from_crates_io(),
         "the copy of {origin} is not the published crate; run `aureole-patch undo` and patch again"
     );
     // Release 0.1.1 copied these too.

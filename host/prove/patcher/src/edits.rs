@@ -1,6 +1,7 @@
 //! Our edits of one upstream crate, as `edits/NAME.toml` has them.
 //!
-//! - `versions` lists the releases that the edits were tested with.
+//! - `versions` lists the releases that the edits were tested with, oldest first. A later patch release gets the
+//!   edits of the last one before it.
 //! - `replaces` lists the files and folders whose work our code does instead. A fork may have changed the protocol
 //!   there, so each file must be that of a release. `edits/released.txt` has their digests.
 //! - `empties` lists the fields of upstream's proving key that stay empty when our key does their work.
@@ -47,13 +48,41 @@ impl Edits {
         texts(self.0.get("versions"))
     }
 
+    /// The tested release whose edits this version gets.
+    pub(crate) fn model(&self, version: &str) -> Option<&str> {
+        fn parts(version: &str) -> Option<(&str, u64)> {
+            let (series, patch) = version.rsplit_once('.')?;
+            Some((series, patch.parse().ok()?))
+        }
+        let (series, patch) = parts(version)?;
+        let mut versions = self.versions().into_iter();
+        versions.rfind(|it| parts(it).is_some_and(|it| it.0 == series && it.1 <= patch))
+    }
+
+    pub(crate) fn is_tested(&self, version: &str) -> bool {
+        self.versions().contains(&version)
+    }
+
     pub(crate) fn dependencies(&self) -> Table {
         let table = self.0.get("dependencies").and_then(Item::as_table);
         table.cloned().unwrap_or_default()
     }
 
+    /// All the reasons why our prover may not fit these sources. `--force` waives them together.
+    pub(crate) fn conflicts(&self, sources: &Files) -> Vec<String> {
+        let changed = self.unreleased(sources).join(", ");
+        let changed = (!changed.is_empty())
+            .then(|| format!("Our code ignores the changes in its {changed}."));
+        let reader = self.reader_of_keys(sources).map(|file| {
+            format!(
+                "Its {file} uses the proving key's polynomials, which are empty with our prover."
+            )
+        });
+        changed.into_iter().chain(reader).collect()
+    }
+
     /// The files that our code replaces, and that no release has in this form.
-    pub(crate) fn unreleased<'a>(&self, sources: &'a Files) -> Vec<&'a str> {
+    fn unreleased<'a>(&self, sources: &'a Files) -> Vec<&'a str> {
         let released = files::carried("edits").remove("released.txt");
         let released = String::from_utf8(released.unwrap_or_default()).unwrap_or_default();
         let replaced = texts(self.0.get("replaces"));
@@ -66,7 +95,7 @@ impl Edits {
 
     /// A file that uses an emptied field of the proving key, as a fork does that stores its keys. Outside of the
     /// files that our code replaces, a release names each field only where it declares it.
-    pub(crate) fn reader_of_keys<'a>(&self, sources: &'a Files) -> Option<&'a str> {
+    fn reader_of_keys<'a>(&self, sources: &'a Files) -> Option<&'a str> {
         let (replaced, fields) = (texts(self.0.get("replaces")), texts(self.0.get("empties")));
         let reader = sources.iter().find(|(name, bytes)| {
             let (text, declared) = (
@@ -82,6 +111,7 @@ impl Edits {
 
     /// The known faults of soundness in a release with these features.
     pub(crate) fn faults(&self, version: &str, has_feature: impl Fn(&str) -> bool) -> Vec<&str> {
+        let version = self.model(version).unwrap_or(version);
         let all = self.0.get("unsound").and_then(Item::as_array_of_tables);
         let found = all.into_iter().flatten().filter(|it| {
             texts(it.get("versions")).contains(&version)
@@ -99,7 +129,14 @@ impl Edits {
         version: &str,
         verifier: bool,
     ) -> Result<(Files, String)> {
-        edits::apply(&self.0, sources, version, verifier)
+        // `replaces` does not cover the verifier, so our code could bypass a fix in an untested release.
+        let verifier = verifier && self.is_tested(version);
+        edits::apply(
+            &self.0,
+            sources,
+            self.model(version).unwrap_or(version),
+            verifier,
+        )
     }
 }
 
@@ -107,6 +144,16 @@ impl Edits {
 #[allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_later_patch_release_gets_the_edits_of_a_tested_one() {
+        let edits = Edits::of("halo2_proofs").unwrap();
+        assert_eq!(edits.model("0.3.2"), Some("0.3.2"));
+        assert_eq!(edits.model("0.3.10"), Some("0.3.5"));
+        for version in ["0.2.0", "0.30.0", "0.3.6-rc.1", "1.3.5"] {
+            assert_eq!(edits.model(version), None, "{version}");
+        }
+    }
 
     #[test]
     fn each_version_that_we_patch_has_a_digest_of_its_sources() {

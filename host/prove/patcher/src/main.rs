@@ -26,7 +26,7 @@ use std::{
 
 use anyhow::{Context as _, Result, bail, ensure};
 
-use self::project::Project;
+use self::{edits::CRATES, project::Project};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
@@ -44,7 +44,7 @@ Usage:
   aureole-patch undo             remove the patch from this workspace
   aureole-patch cargo ARGUMENTS  run cargo without the patch, such as `cargo deny check` or `cargo update`
 
-Options, which later runs remember:
+Options, which later runs remember. Put them before `cargo`:
   --verifier, --no-verifier      whether halo2_proofs also verifies with our arithmetic (default: no)
   --leave NAME[@VERSION]         leave this crate as it is
   --leave-workspace FOLDER       let `check` pass although this workspace of the repository is not patched
@@ -99,27 +99,49 @@ fn run() -> Result<String> {
             _ => bail!("unknown argument `{argument}`; see `aureole-patch --help`"),
         }
     }
+    for spec in left.iter().chain(&allowed) {
+        ensure!(
+            CRATES.contains(&spec.split('@').next().unwrap_or_default()),
+            "`{spec}` is not a crate that the command patches; name one of {}",
+            CRATES.join(", ")
+        );
+    }
     let mut project = Project::find(cargo::root()?, shares)?;
     if let Some("check" | "undo" | "cargo") = verb.as_deref() {
         ensure!(
             project.roots.contains(&project.here),
             "this workspace is not patched; run `aureole-patch` in it"
         );
-    } else {
-        project.record.verifier = verifier.unwrap_or(project.record.verifier);
-        project.record.left.extend(left);
-        project.record.allowed.extend(allowed);
-        for folder in left_workspaces {
-            project.leave(&files::joined(&project.here, &folder))?;
+    }
+    let remembered = project.record.written();
+    project.record.verifier = verifier.unwrap_or(project.record.verifier);
+    project.record.left.extend(left);
+    project.record.allowed.extend(allowed);
+    for folder in left_workspaces {
+        project.leave(&files::joined(&project.here, &folder))?;
+    }
+    project.roots.insert(project.here.clone());
+    let has_new_options = project.record.written() != remembered;
+    if let Some(verb @ ("check" | "undo")) = verb.as_deref() {
+        ensure!(
+            !has_new_options,
+            "`{verb}` cannot change the patch's options; to change them, run the command without `{verb}`"
+        );
+        if force {
+            eprintln!("warning: `--force` has no effect on `{verb}`");
         }
-        project.roots.insert(project.here.clone());
     }
     project.is_complete()?;
     match verb.as_deref() {
         Some("check") => check::run(&project),
         Some("diff") => Ok(plan::Plan::new(&project, &project.workspaces()?, force)?.diff),
         Some("undo") => verbs::undo(&mut project),
-        Some("cargo") => verbs::cargo(&mut project, &Vec::from_iter(arguments), force),
-        _ => project.all_or_nothing(|project| verbs::patch(project, force, true)),
+        Some("cargo") => verbs::cargo(
+            &mut project,
+            &Vec::from_iter(arguments),
+            force,
+            has_new_options,
+        ),
+        _ => project.all_or_nothing(|project| verbs::patch(project, force, false)),
     }
 }

@@ -62,8 +62,8 @@ impl<'a> Patched<'a> {
         copy::kept(self.project, self.origin)
     }
 
-    pub(crate) fn is_fork(&self) -> Result<bool> {
-        Ok(!copy::is_released(self.origin, &self.sources()?))
+    pub(crate) fn is_released(&self) -> Result<bool> {
+        Ok(copy::is_released(self.origin, &self.sources()?))
     }
 
     /// The user's own `[patch]` entry in this table, if ours took its place.
@@ -139,8 +139,8 @@ impl<'a> Patched<'a> {
                         "its original no longer fits the workspace ({error})"
                     )));
                 }
-                // The command carries the digests of the crates from crates.io.
-                if !origin.is_from_crates_io() {
+                // The command carries the digests of the tested crates from crates.io.
+                if !origin.is_from_crates_io() || !copy::is_released(origin, &kept) {
                     notes.insert(format!(
                         "Not checked: whether {origin} equals its original ({error})."
                     ));

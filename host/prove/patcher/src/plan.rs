@@ -1,6 +1,10 @@
 //! Works out the whole folder in memory, before anything is written.
 
-use std::{collections::BTreeSet, fmt::Write as _, path::Path};
+use std::{
+    collections::BTreeSet,
+    fmt::{self, Write as _},
+    path::Path,
+};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value as Json;
@@ -38,11 +42,24 @@ struct Original<'a> {
     users: Vec<(&'a Workspace, &'a Json)>,
 }
 
-fn cannot_patch(package: &Json) -> String {
-    let (name, version) = (text(package, "name"), text(package, "version"));
-    format!(
-        "cannot patch {name} {version} (to patch only the other crates, add `--leave {name}@{version}`)"
-    )
+/// The context of an error that concerns only one crate, with its name and version.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Refused([String; 2]);
+
+impl Refused {
+    pub(crate) fn of(package: &Json) -> Self {
+        Self(["name", "version"].map(|it| text(package, it).to_owned()))
+    }
+}
+
+impl fmt::Display for Refused {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [name, version] = &self.0;
+        write!(
+            out,
+            "cannot patch {name} {version} (to accept it unpatched, run `aureole-patch --leave {name}@{version}`)"
+        )
+    }
 }
 
 impl<'a> Plan<'a> {
@@ -83,17 +100,23 @@ impl<'a> Plan<'a> {
                     }));
                     Ok(())
                 };
-                add().with_context(|| cannot_patch(package))?;
+                add().with_context(|| Refused::of(package))?;
             }
-            if entries.is_empty() && workspace.root == project.here {
+            // A patched workspace keeps its options while it waits for a release that the command can patch.
+            let is_new = !project
+                .record
+                .workspaces
+                .contains_key(&project.name_of(&workspace.root));
+            if entries.is_empty() && is_new && workspace.root == project.here {
                 let others = project.repository.unpatched(project, &mut BTreeSet::new());
                 let others = String::from_iter(
                     others
                         .iter()
-                        .map(|it| format!("\nRun it in {it}, which has halo2.")),
+                        .map(|it| format!("\nRun it in {it}, which has halo2."))
+                        .chain(workspace.other_provers().map(|it| format!("\n{it}"))),
                 );
                 bail!(
-                    "this workspace has nothing to patch; the command looks for {}{others}",
+                    "this workspace has nothing to patch; the command searches its builds for {}{others}",
                     CRATES.join(", ")
                 );
             }
@@ -101,7 +124,7 @@ impl<'a> Plan<'a> {
         }
         originals.sort_by(|a, b| a.origin.folder.cmp(&b.origin.folder));
         for original in originals {
-            let failed = cannot_patch(original.users[0].1);
+            let failed = Refused::of(original.users[0].1);
             plan.add(&project.folder(), original, project.record.verifier)
                 .context(failed)?;
         }
@@ -137,9 +160,9 @@ impl<'a> Plan<'a> {
             String::from_utf8_lossy(sources.get("Cargo.toml").context("it has no manifest")?);
         let (manifest, lines) = manifests::with_hooks(&manifest, &edits, has_prover)?;
         edited.insert("Cargo.toml".into(), manifest.into());
-        let fork = match copy::is_released(&origin, &sources) {
-            true => "",
-            false => ", a fork whose own changes are not shown",
+        let fork = match copy::is_fork(&origin, &sources) {
+            false => "",
+            true => ", a fork whose own changes are not shown",
         };
         self.diff += &format!("=== {origin}{fork}\n{diff}{lines}");
 

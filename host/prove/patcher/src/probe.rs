@@ -5,7 +5,7 @@
 
 use std::fs;
 
-use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use serde_json::Value as Json;
 use tempfile::TempDir;
 use toml_edit::{DocumentMut, InlineTable, Item, value};
@@ -14,6 +14,7 @@ use crate::{
     cargo::{self, Graph, text},
     manifests::{array, table},
     origin::Patched,
+    plan::Refused,
     workspace::{Document, field},
 };
 
@@ -185,10 +186,13 @@ pub(crate) fn news(patched: &Patched<'_>) -> Result<News> {
     }
 }
 
-/// Our tests compile the patch only for releases, so the command compiles a fork. Returns a note if it cannot tell.
+/// Our tests compile the patch only for known releases, so the command compiles any other. Returns a note if it cannot
+/// tell.
 pub(crate) fn compile(patched: &Patched<'_>) -> Result<Option<String>> {
     let origin = patched.origin;
-    eprintln!("{origin} is a fork, so cargo now checks that it compiles with the patch.");
+    eprintln!(
+        "{origin} is not a tested release, so cargo now checks that it compiles with the patch."
+    );
     let features = patched
         .workspace
         .graph
@@ -205,11 +209,8 @@ pub(crate) fn compile(patched: &Patched<'_>) -> Result<Option<String>> {
     // Vendored sources may lack a crate, and a feature may need another compiler or a system's library.
     let original = Probe::new(patched, &request(patched)?, features)?;
     if probe.cargo(&["fetch"]).is_ok() && check(&original).is_ok() {
-        bail!(
-            "{origin} is a fork that does not compile with the patch \
-             (to patch only the other crates, add `--leave {}`); {error}",
-            origin.spec()
-        );
+        let error = error.context("it does not compile with the patch");
+        return Err(error.context(Refused::of(patched.package)));
     }
     Ok(Some(format!(
         "Not checked: whether {origin} compiles with the patch ({error})."

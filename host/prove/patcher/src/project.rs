@@ -11,9 +11,11 @@ use serde_json::Value as Json;
 
 use crate::{
     FOLDER,
-    cargo::{Graph, folder_of, text},
+    cargo::{Built, Graph, folder_of, text},
     copy,
+    edits::CRATES,
     files::{self, Files, joined, relative},
+    plan::Refused,
     record::{self, Origin, Record, Replaced},
     repository::Repository,
     workspace::Document,
@@ -28,12 +30,15 @@ pub(crate) struct Project {
     pub(crate) roots: BTreeSet<PathBuf>,
     pub(crate) record: Record,
     pub(crate) repository: Repository,
+    /// The updated crates that this run could not patch. The record omits them, so that `check` fails.
+    pub(crate) refused: BTreeSet<Refused>,
 }
 
 /// A workspace as it was at one moment.
 pub(crate) struct Workspace {
     pub(crate) root: PathBuf,
     pub(crate) graph: Graph,
+    pub(crate) built: Built,
     pub(crate) manifest: Document,
     pub(crate) lock: Document,
 }
@@ -43,10 +48,29 @@ impl Workspace {
         Ok(Self {
             root: root.to_owned(),
             graph,
+            built: Built::of(root, root)?,
             manifest: Document::read(&root.join("Cargo.toml"))?,
             lock: Document::read(&root.join("Cargo.lock"))?,
         })
     }
+
+    /// A line for each halo2 in a build that the command has no edits for, such as Zakura's.
+    pub(crate) fn other_provers(&self) -> impl Iterator<Item = String> {
+        let others = self.graph.packages().iter().filter(|it| {
+            self.built.has(it)
+                && !CRATES.contains(&text(it, "name"))
+                && folder_of(it).join("src/plonk/keygen.rs").exists()
+        });
+        others.map(|it| {
+            let (name, version) = (text(it, "name"), text(it, "version"));
+            format!("Left unpatched: {name} {version}. The command cannot patch that halo2, so it keeps its own prover.")
+        })
+    }
+}
+
+/// A plugin never proves. `aureole plugin build` copies its `[patch]` entries from the ported crate's workspace.
+pub(crate) fn is_plugin(root: &Path) -> bool {
+    Document::read(&root.join("Cargo.toml")).is_ok_and(|it| it.is_plugin())
 }
 
 pub(crate) fn is_home(folder: &Path) -> bool {
@@ -86,8 +110,14 @@ impl Project {
         // The record alone must not lead the command to write outside of the repository.
         let recorded = Vec::from_iter(record.workspaces.keys().map(|it| joined(&home, it)));
         let known = BTreeSet::from_iter(repository.packages().map(Path::to_owned));
+        let only_follows = |root: &PathBuf| is_plugin(root) && !recorded.contains(root);
+        ensure!(
+            home == here || !only_follows(&here),
+            "this is a plugin, which makes no proofs itself; run the command in {}",
+            relative(&here, &home)
+        );
         let uses_folder = |root: &&PathBuf| match named_home(root) {
-            Some(named) => named == home,
+            Some(named) => named == home && !only_follows(root),
             None => recorded.contains(root) && known.contains(*root),
         };
         let roots = known
@@ -102,6 +132,7 @@ impl Project {
             roots,
             record,
             repository,
+            refused: BTreeSet::new(),
         })
     }
 
@@ -189,6 +220,8 @@ impl Project {
         let packages = workspace.graph.packages().iter();
         packages
             .filter(|it| self.record.is_meant(text(it, "name"), text(it, "version")))
+            .filter(|it| workspace.built.has(it))
+            .filter(|it| self.has(it) || !self.refused.contains(&Refused::of(it)))
             .filter(|it| self.has(it) || !copy::is_skipped(workspace, it))
             .collect()
     }
@@ -231,6 +264,12 @@ impl Project {
             lock.save()?;
         }
         manifest.save()
+    }
+
+    pub(crate) fn save_record(&self) -> Result<()> {
+        let path = self.folder().join(record::FILE);
+        fs::write(&path, self.record.written())
+            .with_context(|| format!("cannot write {}", path.display()))
     }
 
     /// Restores every file if the work fails.

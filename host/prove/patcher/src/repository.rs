@@ -9,16 +9,16 @@ use std::{
 
 use crate::{
     FOLDER,
-    cargo::{Graph, text},
+    cargo::{Built, Graph, SDK_FOLDER, text},
     edits::CRATES,
     edits::is_optional,
     files::joined,
-    project::{Project, is_home, named_home},
+    project::{Project, is_home, is_plugin, named_home},
     record,
     workspace::Document,
 };
 
-/// The repository's own files. Vendored crates and our folders are left out.
+/// The repository's own files. Vendored crates, plugins' SDKs and our folders are left out.
 pub(crate) struct Repository(BTreeSet<PathBuf>);
 
 /// `None` if git is missing or fails.
@@ -61,7 +61,7 @@ fn advice(path: &Path) -> Option<&'static str> {
             |line| line.contains('*') && line.trim_matches(['*', '/']).is_empty(),
             "admits only the files that it lists to a Docker build. Add a line with `!` and the path of",
         )
-    } else if name.contains("dockerfile") || name.contains("containerfile") {
+    } else if name.contains("dockerfile") || name.contains("containerfile") || name == "earthfile" {
         (
             |line| line.contains("Cargo.") || line.contains("chef cook"),
             "gives cargo only chosen files. Before cargo runs, also copy or mount",
@@ -69,9 +69,17 @@ fn advice(path: &Path) -> Option<&'static str> {
     } else if name.ends_with(".nix") {
         (
             |line| {
-                ["crane", "naersk", "fileset"]
-                    .iter()
-                    .any(|it| line.contains(it))
+                [
+                    "Cargo.",
+                    "crane",
+                    "naersk",
+                    "fileset",
+                    "cleanSourceWith",
+                    "filterSource",
+                    "sourceByRegex",
+                ]
+                .iter()
+                .any(|it| line.contains(it))
             },
             "may filter the sources or replace them with stubs. Make Nix keep the Rust and TOML files of",
         )
@@ -117,7 +125,11 @@ impl Repository {
             .filter(|it| it.ends_with(".cargo-checksum.json") || it.ends_with(&record));
         let mut foreign = BTreeSet::from_iter(marks.map(|it| it.with_file_name("")));
         foreign.retain(|it| !root.starts_with(it));
-        files.retain(|file| !file.ancestors().any(|it| foreign.contains(it)));
+        files.retain(|file| {
+            !file
+                .ancestors()
+                .any(|it| foreign.contains(it) || it.ends_with(SDK_FOLDER))
+        });
         Self(files)
     }
 
@@ -133,7 +145,10 @@ impl Repository {
     /// The other workspaces that build with an unpatched halo2. Those that the command does not judge get a note.
     pub(crate) fn unpatched(&self, project: &Project, notes: &mut BTreeSet<String>) -> Vec<String> {
         let mut unpatched = Vec::new();
-        for root in self.packages().filter(|it| !project.roots.contains(*it)) {
+        for root in self
+            .packages()
+            .filter(|it| !project.roots.contains(*it) && !is_plugin(it))
+        {
             let shown = project.shown(root);
             if project
                 .record
@@ -201,9 +216,11 @@ fn is_unpatched(project: &Project, root: &Path) -> Result<bool, &'static str> {
     let locked = Document::read(&lock)
         .or(Err("whose Cargo.lock cannot be read"))?
         .packages();
+    let is_meant =
+        |name: &str, version: &str| !is_optional(name) && project.record.is_meant(name, version);
     if !locked
         .iter()
-        .any(|[name, version, _]| !is_optional(name) && project.record.is_meant(name, version))
+        .any(|[name, version, _]| is_meant(name, version))
     {
         return Ok(false);
     }
@@ -219,5 +236,8 @@ fn is_unpatched(project: &Project, root: &Path) -> Result<bool, &'static str> {
         && members
             .packages()
             .iter()
-            .all(|it| !CRATES.contains(&text(it, "name"))))
+            .all(|it| !CRATES.contains(&text(it, "name")))
+        && Built::of(&project.here, root)
+            .ok()
+            .is_none_or(|it| it.0.iter().any(|[name, version]| is_meant(name, version))))
 }

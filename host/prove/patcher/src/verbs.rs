@@ -1,6 +1,6 @@
 //! The verbs that write: patching, undoing, and running cargo without the patch. Each returns its report.
 
-use std::{collections::BTreeSet, fs, path::Path};
+use std::{collections::BTreeSet, path::Path};
 
 use anyhow::{Context as _, Result, bail, ensure};
 
@@ -11,29 +11,75 @@ use crate::{
     files::{self, Files},
     manifests::plain_url,
     origin::Patched,
-    plan::Plan,
+    plan::{Plan, Refused},
     probe,
     project::{Project, Snapshot, Workspace},
-    record,
     workspace::{Document, Locked},
 };
 
 const NO_ORIGINAL: &str = "cargo cannot resolve the workspace without the patch \
                            (vendored sources need `aureole-patch undo` and then `cargo vendor`)";
 
-/// Patches or updates all workspaces that share the folder. `keeps_versions` is false if cargo has just changed some.
-pub(crate) fn patch(project: &mut Project, force: bool, keeps_versions: bool) -> Result<String> {
+const WARNING: &str = "Warning, and `check` will fail";
+
+/// Patches or updates all workspaces that share the folder. `is_updated` says that cargo has just changed a dependency.
+///
+/// An update may be a security fix, so it stays even if the patch does not fit it.
+pub(crate) fn patch(project: &mut Project, force: bool, is_updated: bool) -> Result<String> {
+    let mut lines = Vec::new();
+    let before = project.workspaces().and_then(|mut workspaces| {
+        for workspace in &mut workspaces {
+            lines.extend(drop_outdated(project, workspace)?);
+        }
+        Ok(workspaces)
+    });
+    if !is_updated && (lines.is_empty() || before.is_err()) {
+        return write(project, &before?, force, true);
+    }
+    let report = match before.and_then(|it| write_what_fits(project, &it, force)) {
+        Ok(report) => report,
+        Err(error) => {
+            project.save_record()?;
+            format!(
+                "{WARNING}: the update stays, without the patch. Mend this, and run `aureole-patch`: {error:#}"
+            )
+        }
+    };
+    lines.insert(0, report);
+    Ok(lines.join("\n"))
+}
+
+/// Leaves each crate unpatched that is refused. After any other error, the files are as before.
+fn write_what_fits(project: &mut Project, before: &[Workspace], force: bool) -> Result<String> {
+    let (files, record) = (Snapshot::of(project)?, project.record.clone());
+    let mut warnings = String::new();
+    loop {
+        let error = match write(project, before, force, false) {
+            Ok(report) => return Ok(report + &warnings),
+            Err(error) => error,
+        };
+        files.restore()?;
+        project.record = record.clone();
+        let refused = error.downcast_ref::<Refused>();
+        if !refused.is_some_and(|it| project.refused.insert(it.clone())) {
+            return Err(error);
+        }
+        warnings += &format!("\n{WARNING}: the update stays, but the command {error:#}.");
+    }
+}
+
+fn write(
+    project: &mut Project,
+    before: &[Workspace],
+    force: bool,
+    keeps_versions: bool,
+) -> Result<String> {
     project
         .roots
         .iter()
         .try_for_each(|root| cargo::check_compiler(root))?;
-    let (folder, mut before) = (project.folder(), project.workspaces()?);
-    let mut lines = Vec::new();
-    for workspace in &mut before {
-        lines.extend(drop_outdated(project, workspace)?);
-    }
-    let keeps_versions = keeps_versions && lines.is_empty();
-    let mut plan = Plan::new(project, &before, force)?;
+    let (folder, mut lines) = (project.folder(), Vec::new());
+    let mut plan = Plan::new(project, before, force)?;
     for (Workspace { root, .. }, entries) in before.iter().zip(&plan.entries) {
         project.remove_entries(root, &|table, copy| {
             entries.iter().any(|it| {
@@ -54,33 +100,48 @@ pub(crate) fn patch(project: &mut Project, force: bool, keeps_versions: bool) ->
     files::replace(&folder, &plan.files)?;
 
     let names = Vec::from_iter(plan.crates.iter().map(ToString::to_string)).join(" and ");
+    let names = if names.is_empty() { "no crate" } else { &names };
     lines.push(format!(
         "Patched {names}. Commit {}/, Cargo.toml and Cargo.lock.",
         project.shown(&folder)
     ));
     lines.extend(project.sharing());
     let mut after = Vec::new();
-    for workspace in &before {
+    for workspace in before {
         after.push(resolve(project, workspace, keeps_versions, &mut lines)?);
     }
     let mut changed = BTreeSet::from_iter(
         files::differences(&old_files, &plan.files).filter_map(|it| it.split('/').next()),
     );
     for patched in after.iter().flat_map(|it| Patched::all(project, it)) {
-        if changed.remove(&patched.origin.folder[..]) && patched.is_fork()? {
+        if changed.remove(&patched.origin.folder[..]) && !patched.is_released()? {
             lines.extend(probe::compile(&patched)?);
         }
     }
     let findings = check::Findings::new(project, &after)?;
     lines.extend(findings.notes);
+    lines.extend(idle_options(project, &after));
     lines.extend(project.repository.filters(project));
-    lines.extend(
-        findings
-            .faults
-            .iter()
-            .map(|it| format!("Warning, and `check` will fail: {it}")),
-    );
+    lines.extend(findings.faults.iter().map(|it| format!("{WARNING}: {it}")));
     Ok(format!("{}\n{}", plan.diff, lines.join("\n")))
+}
+
+/// A line for each option that has no effect at the moment.
+fn idle_options(project: &Project, workspaces: &[Workspace]) -> Vec<String> {
+    let built = workspaces.iter().flat_map(|it| &it.built.0);
+    let specs = BTreeSet::from_iter(built.flat_map(|it| [it[0].clone(), it.join("@")]));
+    let (record, mut lines) = (&project.record, Vec::new());
+    for (option, named) in [("--leave", &record.left), ("--allow", &record.allowed)] {
+        for spec in named.difference(&specs) {
+            lines.push(format!(
+                "`{option} {spec}` has no effect: no build has that crate."
+            ));
+        }
+    }
+    if record.verifier && record.crates.iter().all(|it| it.name != "halo2_proofs") {
+        lines.push("`--verifier` has no effect: it needs a patched halo2_proofs.".into());
+    }
+    lines
 }
 
 /// Gives a workspace the originals of its outdated copies, so that the plan copies them anew. Returns the reasons.
@@ -192,8 +253,7 @@ pub(crate) fn undo(project: &mut Project) -> Result<String> {
             files::replace(&folder, &Files::new())?;
             return Ok("Removed the patch.".into());
         }
-        let record = folder.join(record::FILE);
-        fs::write(&record, project.record.written()).with_context(|| format!("cannot write {}", record.display()))?;
+        project.save_record()?;
         Ok(format!(
             "Removed the patch from this workspace. {}/ stays for {}; run `aureole-patch` or `aureole-patch undo` there.",
             project.shown(&folder),
@@ -206,7 +266,12 @@ pub(crate) fn undo(project: &mut Project) -> Result<String> {
 }
 
 /// Runs cargo in the workspace as it is without the patch. If cargo changes a dependency, the result is patched anew.
-pub(crate) fn cargo(project: &mut Project, arguments: &[String], force: bool) -> Result<String> {
+pub(crate) fn cargo(
+    project: &mut Project,
+    arguments: &[String],
+    force: bool,
+    has_new_options: bool,
+) -> Result<String> {
     let (here, patched) = (project.here.clone(), Snapshot::of(project)?);
     project.all_or_nothing(|project| {
         unpatch(project, &here, true)?;
@@ -215,14 +280,22 @@ pub(crate) fn cargo(project: &mut Project, arguments: &[String], force: bool) ->
         let status = cargo::command("cargo", Path::new("."))
             .args(arguments)
             .status()?;
+        let is_ours = |it: &String| {
+            it.starts_with("--") && crate::USAGE.split([' ', ',']).any(|word| word == it)
+        };
+        let advice = match arguments.iter().any(is_ours) {
+            true => "; put the options of `aureole-patch` before `cargo`",
+            false => "",
+        };
         ensure!(
             status.success(),
-            "`cargo {}` failed with {status}",
+            "`cargo {}` failed with {status}{advice}",
             arguments.join(" ")
         );
-        if Snapshot::of(project)? == unpatched {
+        let is_updated = Snapshot::of(project)? != unpatched;
+        if !is_updated && !force && !has_new_options {
             return patched.restore().map(|()| String::new());
         }
-        patch(project, force, false)
+        patch(project, force, is_updated)
     })
 }

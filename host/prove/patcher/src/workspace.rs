@@ -157,6 +157,14 @@ impl Document {
         self.toml.contains_key("workspace")
     }
 
+    /// Whether this is one of Aureole's plugins, without other members.
+    pub(crate) fn is_plugin(&self) -> bool {
+        let get = |table, key| self.toml.get(table)?.get(key);
+        get("dependencies", "aureole-sdk").is_some()
+            && get("lib", "crate-type").is_some_and(|it| it.to_string().contains("cdylib"))
+            && get("workspace", "members").is_none()
+    }
+
     /// Each `[patch]` entry, after its table and its key.
     pub(crate) fn patches(&self) -> impl Iterator<Item = (&str, &str, &Item)> {
         fn inner(item: &Item) -> impl Iterator<Item = (&str, &Item)> {
@@ -221,6 +229,8 @@ impl Document {
         }
         if wanted.iter().any(|it| has_prover(&it.origin.name)) {
             self.optimise()?;
+        } else {
+            self.remove_settings(true)?;
         }
         if folder == root.join(FOLDER) {
             self.exclude();

@@ -46,6 +46,11 @@ fn each_file_that_may_keep_the_folder_from_a_build_is_named_until_it_names_the_f
             ".github/workflows/ci.yml",
             "run: sed -n '/\\[patch/,$p' Cargo.toml\n",
         ),
+        (
+            "server.nix",
+            "src = inclusive ./. [ ./Cargo.toml ./src ];\n",
+        ),
+        ("Earthfile", "COPY Cargo.toml .\n"),
         (".gitignore", "/a*\n"),
     ];
     filters

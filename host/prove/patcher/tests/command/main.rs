@@ -7,10 +7,12 @@ mod builds;
 mod midnight;
 mod origins;
 mod proofs;
+mod provers;
 mod released;
 mod scanners;
 mod sharing;
 mod sources;
+mod updates;
 mod workspace;
 
 use self::workspace::Workspace;

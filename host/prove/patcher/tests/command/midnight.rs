@@ -64,6 +64,7 @@ fn compare(release: u8, features: &[&str]) {
     assert_eq!(same, stock);
     assert!(notes.len() > 2 * FALLBACKS.len());
     assert!(stock_notes[0].ends_with("; cosets: true; secret freed: true"));
+    assert!(notes[0].contains("INFO") && notes.concat().matches("INFO").count() <= 4);
     for note in notes {
         let fallback = FALLBACKS.iter().find(|it| note.contains(it.0));
         let reason = match features.contains(&"truncated-challenges") {
@@ -108,7 +109,7 @@ fn a_release_is_patched_and_its_fork_with_another_opening_is_refused() {
         &format!("[patch.crates-io]\nmidnight-proofs.path = '{path}'\n"),
     );
     app.cargo(&["fetch"]);
-    app.refuses(&[], "no release has its src/poly/kzg/mod.rs");
+    app.refuses(&[], "ignores the changes in its src/poly/kzg/mod.rs");
 }
 
 fn with_circuits(six: &str, seven: &str) -> Workspace {

@@ -56,12 +56,16 @@ fn a_fork_that_changed_the_prover_is_refused_by_its_file_unless_the_user_insists
     let before = wallet.files();
     let error = wallet.patch(&[]).unwrap_err();
     assert!(
-        error.contains("no release has its src/plonk/lookup/prover.rs."),
+        error.contains("ignores the changes in its src/plonk/lookup/prover.rs."),
         "{error}"
     );
     assert_eq!(wallet.files(), before);
     let printed = wallet.patch(&["--force"]).unwrap();
     assert!(!printed.contains("Not checked"), "{printed}");
+    assert!(
+        printed.contains("changes in its src/plonk/lookup/prover.rs"),
+        "{printed}"
+    );
     wallet.says(&["check"], "halo2_proofs 0.3.2 is a fork");
 }
 
