@@ -10,6 +10,7 @@ use serde_json::json;
 use crate::error::Error;
 use crate::files::failed;
 use crate::graph::{dependencies, folder, has_feature, source};
+use crate::patched;
 
 pub(crate) const CRATES_IO: &str = "registry+https://github.com/rust-lang/crates.io-index";
 
@@ -87,7 +88,8 @@ impl Halo2 {
     /// [`Error::File`].
     pub fn warning(&self) -> Result<Option<String>, Error> {
         for (name, version, folder) in &self.packages {
-            let sources = Sources::in_folder(name, version, folder);
+            let sources =
+                patched::original_sources(folder).map(|it| Sources::of(name, version, &it));
             let finding = match sources.map_err(|error| failed(folder, "read", error))? {
                 Sources::Released => continue,
                 Sources::Changed => "is a fork: its sources differ from that release",
@@ -202,8 +204,9 @@ fn read(metadata: &Metadata, package: &Package, through: &str) -> Option<Halo2> 
     };
     let version = package.version.to_string();
     let is_published = |wanted| series(&version) == wanted && source(package) == CRATES_IO;
+    let asked = &patched::as_asked(metadata, package);
     let (family, replacements) = if name == "halo2-axiom" {
-        let wrapped = ("halo2-wrapped", dependency(package, &["circuit-params"]));
+        let wrapped = ("halo2-wrapped", dependency(asked, &["circuit-params"]));
         (
             Family::Axiom,
             Vec::from_iter((!is_published("0.5")).then_some(wrapped)),
@@ -223,7 +226,7 @@ fn read(metadata: &Metadata, package: &Package, through: &str) -> Option<Halo2> 
             _ => json!(["no-vartime"]),
         };
         let replacements = vec![
-            ("halo2_proofs", dependency(package, &[])),
+            ("halo2_proofs", dependency(asked, &[])),
             ("pasta_curves", dependency(curves, &["alloc", "bits"])),
             ("ff", dependency(ff, &["std", "bits"])),
             (

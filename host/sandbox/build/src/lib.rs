@@ -28,6 +28,7 @@ mod graph;
 mod halo2_base;
 mod limits;
 mod outside;
+mod patched;
 mod planner;
 mod port;
 mod randomness;

@@ -89,8 +89,8 @@ impl Features {
             let Some(package) = packages.max_by_key(|package| is_at(package, &unit.place)) else {
                 continue;
             };
-            let (key, mut table) =
-                declared(graph, plugin, manifest, package, folder).unwrap_or_else(|| new(package));
+            let (key, mut table) = declared(graph, plugin, manifest, package, folder)
+                .unwrap_or_else(|| new(&crate::patched::as_asked(graph, package)));
             table.insert(
                 "features".to_owned(),
                 Vec::from_iter(features.clone()).into(),
