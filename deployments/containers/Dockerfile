@@ -28,6 +28,7 @@ RUN apt-get update && apt-get install --yes --no-install-recommends ca-certifica
 RUN useradd --no-log-init --no-create-home --uid 10001 --home-dir /var/lib/aureole --shell /usr/sbin/nologin aureole \
     && install -d -o aureole -g aureole -m 0750 /var/lib/aureole
 COPY --from=binary /aureole /usr/local/bin/aureole
+COPY deployments/containers/LICENSES /usr/share/doc/aureole/LICENSES
 USER 10001:10001
 WORKDIR /var/lib/aureole
 ENV AUREOLE_DATA_DIR=/var/lib/aureole

@@ -5,6 +5,7 @@
 #
 # It works in FOLDER, or in a temporary one that stays only after a failure. A step may need the files of earlier steps.
 # New packages need a new folder, because cargo compiles a published version only once.
+# If IMAGE is set, the chart must name that image.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 packages=$(cd "${1:?name the folder of the packages, such as target/dist}" && pwd)
@@ -73,14 +74,18 @@ step_program() {
 
 step_python() {
     python3 -m venv python
-    python/bin/pip install --quiet --no-index "$packages/aureole-$version"-*.whl
+    python/bin/pip install --quiet --no-index --find-links "$packages" "aureole==$version"
     start_node python/bin/aureole
     example python clients.md | python/bin/python -
+    # A system without the program gets the client alone.
+    python/bin/pip install --quiet --no-index --find-links "$packages" --platform win_amd64 --only-binary :all: \
+        --target pure "aureole==$version"
+    example python clients.md | PYTHONPATH=pure python3 -
 }
 
 step_chart() {
     helm lint --strict "$packages/aureole-$version.tgz"
-    helm template trial "$packages/aureole-$version.tgz" | grep "image: .*:$version"
+    helm template trial "$packages/aureole-$version.tgz" | grep "image: .*${IMAGE:-}:$version"
 }
 
 step_plugin() {

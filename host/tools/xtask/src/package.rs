@@ -2,12 +2,14 @@
 //! client, with checksums. All have the same stripped binary.
 //!
 //! The binary must run on this machine, because it writes its own man pages and completions.
-//! Only `cargo xtask release` packs the [`crates`] and the [`npm`] packages.
+//! Only `cargo xtask release` packs the [`chart`], the [`crates`] and the [`npm`] packages.
 
+pub(crate) mod chart;
 pub(crate) mod crates;
 mod deb;
-mod licences;
+pub(crate) mod licences;
 pub(crate) mod npm;
+mod page;
 mod program;
 mod tarball;
 mod wheel;
@@ -42,6 +44,12 @@ pub(crate) struct Options {
     /// Folder for the packages [default: target/package]
     #[arg(long, value_name = "DIR")]
     pub(crate) out: Option<PathBuf>,
+    /// The repository's page on GitHub, to which the wheel links
+    #[arg(long, value_name = "URL")]
+    pub(crate) repository: Option<String>,
+    /// Also keeps the wheel without the program. It is for all systems, so a release packs it only once.
+    #[arg(skip)]
+    pub(crate) has_pure_wheel: bool,
 }
 
 /// Builds the packages that this system can install.
@@ -66,7 +74,8 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         out: &out,
         epoch: &epoch,
     };
-    let mut packages = vec![tarball::build(&staging)?, wheel::build(&staging)?];
+    let mut packages = vec![tarball::build(&staging)?];
+    packages.extend(wheel::build(&staging, options)?);
     match program.system {
         System::Linux { glibc } if shell::on_path("dpkg-deb") => {
             packages.push(deb::build(&staging, glibc)?);

@@ -23,9 +23,12 @@ pub(crate) struct Options {
     /// The program to pack [default: target/release/aureole, which is built first]
     #[arg(long, value_name = "FILE")]
     binary: Option<PathBuf>,
-    /// The repository's page on GitHub, to which the crates and the npm packages link
+    /// The repository's page on GitHub, to which the packages link
     #[arg(long, value_name = "URL")]
     repository: Option<String>,
+    /// The image that the chart names, without a tag [default: aureole]
+    #[arg(long, value_name = "NAME")]
+    image: Option<String>,
     /// Only these steps, keeping the other files of target/dist [default: all]
     steps: Vec<Step>,
 }
@@ -39,13 +42,15 @@ enum Step {
     Verifier,
     /// Renew the prover for browsers and Node
     Prover,
+    /// Renew the licences that the image and the page /verify carry
+    Licences,
     /// Pack the crates
     Crates,
     /// Pack the npm packages
     Npm,
     /// Pack the Helm chart
     Chart,
-    /// Pack the program as a tarball, a .deb, and a wheel with the Python client
+    /// Pack the program as a tarball, a .deb, and a wheel with the Python client; and the client alone
     Program,
     /// Install all packages outside the checkout, and use them
     Try,
@@ -79,6 +84,11 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         let built = modules::build(workspace, &parts)?;
         renew(workspace, &built, modules::files(workspace)?, options.check)?;
     }
+    if wants(Step::Licences) {
+        let fresh = tempfile::tempdir()?;
+        let files = package::licences::write(workspace, fresh.path())?;
+        renew(workspace, fresh.path(), files, options.check)?;
+    }
 
     let out = workspace.join(FOLDER);
     if options.steps.is_empty() && out.exists() {
@@ -93,14 +103,16 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         package::npm::build(workspace, repository, &out)?;
     }
     if wants(Step::Chart) {
-        shell::step("the chart");
-        let mut helm = Command::new("helm");
-        helm.args(["package", "deployments/helm/aureole", "--destination"]);
-        shell::run(helm.arg(&out).current_dir(workspace))?;
+        package::chart::build(workspace, options.image.as_deref(), &out)?;
     }
     if wants(Step::Program) {
-        let (binary, out) = (options.binary.clone(), Some(out.clone()));
-        package::run(workspace, &package::Options { binary, out })?;
+        let options = package::Options {
+            binary: options.binary.clone(),
+            out: Some(out.clone()),
+            repository: options.repository.clone(),
+            has_pure_wheel: true,
+        };
+        package::run(workspace, &options)?;
     }
     if [Step::Crates, Step::Npm, Step::Chart, Step::Program]
         .into_iter()

@@ -17,6 +17,8 @@ pub const VERIFIER_BIN: &[u8] = include_bytes!(concat!(env!("MODULES"), "/verifi
 const TEMPLATE: &str = include_str!("../page/page.html");
 const SCRIPT: &str = include_str!("../page/page.js");
 const STYLE: &str = include_str!("../page/page.css");
+/// Ours, and those of the code in the module. `cargo xtask release` renews them.
+const LICENCES: &str = include_str!("../page/LICENSES");
 
 /// The page that verifies a dropped file. With a proof file's bytes, it verifies that file when it opens.
 #[must_use]
@@ -33,6 +35,10 @@ pub fn page(proof_file: Option<&[u8]>) -> String {
         ("{{worker}}", STANDARD.encode(WORKER_JS)),
         ("{{proof}}", STANDARD.encode(proof_file.unwrap_or_default())),
         ("{{module}}", STANDARD.encode(VERIFIER_BIN)),
+        (
+            "{{licences}}",
+            LICENCES.replace('&', "&amp;").replace('<', "&lt;"),
+        ),
     ];
     let fill = |page: String, (place, part): (&str, String)| page.replacen(place, &part, 1);
     parts.into_iter().fold(TEMPLATE.to_owned(), fill)

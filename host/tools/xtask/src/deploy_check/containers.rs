@@ -17,6 +17,7 @@ use tempfile::TempDir;
 
 use super::report::Report;
 use super::tools::is_root;
+use crate::package::licences::OF_IMAGE;
 use crate::shell::{self, on_path};
 
 const GROUP: &str = "containers";
@@ -159,6 +160,7 @@ fn builds(client: &Path) -> bool {
 /// looks for it.
 fn context(workspace: &Path, binary: &Path) -> anyhow::Result<TempDir> {
     let folder = tempfile::tempdir_in(workspace.join("target"))?;
+    crate::modules::copy(&workspace.join(OF_IMAGE), &folder.path().join(OF_IMAGE))?;
     let to = folder.path().join("target/release");
     fs::create_dir_all(&to)?;
     let to = to.join("aureole");

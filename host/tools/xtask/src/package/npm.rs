@@ -5,11 +5,11 @@ use std::path::Path;
 use std::process::Command;
 
 use super::licences::{self, Build, PROVER, VERIFIER, ZKIR};
-use super::{OWN_LICENCES, VERSION, put, unpack};
+use super::{OWN_LICENCES, VERSION, page, put, unpack};
 use crate::shell;
 
 /// Each package's name, folder and WebAssembly.
-const PACKAGES: [(&str, &str, &[Build]); 3] = [
+pub(super) const PACKAGES: [(&str, &str, &[Build]); 3] = [
     ("aureole", "host/client/typescript", &[]),
     ("aureole-prove", "host/prove/page/web", &[PROVER, ZKIR]),
     ("aureole-verify", "host/verify/page/web", &[VERIFIER]),
@@ -32,6 +32,7 @@ pub(crate) fn build(workspace: &Path, repository: Option<&str>, out: &Path) -> a
         };
         pack(&workspace.join(folder))?;
         unpack(&packed, work.path())?;
+        page::write(&inside, repository)?;
         // npm takes files of these names even if the package's list of files lacks them.
         fs::write(inside.join("LICENSE"), &own)?;
         if !builds.is_empty() {

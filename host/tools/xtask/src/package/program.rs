@@ -6,7 +6,7 @@ use std::process::Command;
 
 use anyhow::{Context as _, bail, ensure};
 
-use super::licences::{self, Build, PROVER, VERIFIER, ZKIR};
+use super::licences;
 use super::{OWN_LICENCES, VERSION};
 use crate::shell;
 
@@ -94,22 +94,9 @@ impl Program {
         for name in OWN_LICENCES {
             fs::copy(workspace.join(name), licences.join(name))?;
         }
-        let build = |folder, target| Build {
-            folder,
-            features: "",
-            target,
-        };
-        let builds = [
-            build("host/cli", target(processor, system)),
-            // The other bundled plugins add no library.
-            build("plugins/merkle", ZKIR.target),
-            PROVER,
-            VERIFIER,
-            ZKIR,
-        ];
         fs::write(
-            licences.join("LICENSES-LIBRARIES"),
-            licences::gather(workspace, &builds)?,
+            licences.join(licences::LIBRARIES),
+            licences::of_program(workspace, &[target(processor, system)])?,
         )?;
         Ok(Self {
             file,

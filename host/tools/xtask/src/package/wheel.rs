@@ -9,12 +9,13 @@ use std::process::Command;
 
 use anyhow::{Context as _, ensure};
 
+use super::licences::LIBRARIES;
 use super::program::{Processor, System};
-use super::{Staging, filled, put};
+use super::{OWN_LICENCES, Options, Staging, filled, page, put};
 use crate::shell;
 
 /// The client's sources.
-const CLIENT: &str = "host/client/python";
+pub(super) const CLIENT: &str = "host/client/python";
 
 /// Where the tools are put, below the workspace.
 const FOLDER: &str = "target/package-tools";
@@ -22,8 +23,8 @@ const FOLDER: &str = "target/package-tools";
 /// The client's build backend, and what packs wheels.
 const TOOLS: [&str; 2] = ["flit_core==4.2.0", "wheel==0.48.0"];
 
-/// Builds it and returns its name.
-pub(super) fn build(staging: &Staging<'_>) -> anyhow::Result<String> {
+/// Builds the wheels and returns their names. pip takes the pure one where no wheel with the program fits.
+pub(super) fn build(staging: &Staging<'_>, options: &Options) -> anyhow::Result<Vec<String>> {
     shell::step("the Python wheel");
     let python = staging.workspace.join(FOLDER).join("bin/python");
     if !python.is_file() {
@@ -36,9 +37,16 @@ pub(super) fn build(staging: &Staging<'_>) -> anyhow::Result<String> {
         command
     };
     staging.run(python("pip").args(["install", "--quiet"]).args(TOOLS))?;
+    let sources = staging.work.join("client");
+    put(&staging.workspace.join(CLIENT), &sources)?;
+    page::write(&sources, options.repository.as_deref())?;
+    // The backend finds these by their names.
+    for name in OWN_LICENCES {
+        put(&staging.workspace.join(name), &sources.join(name))?;
+    }
     let mut build = python("pip");
     build.args(["wheel", "--quiet", "--no-deps", "--no-build-isolation"]);
-    staging.run(build.arg(staging.workspace.join(CLIENT)))?;
+    staging.run(build.arg(sources))?;
 
     let program = staging.program;
     let name = format!("aureole-{}", program.version);
@@ -54,13 +62,7 @@ pub(super) fn build(staging: &Staging<'_>) -> anyhow::Result<String> {
     put(&program.file, &scripts.join("aureole"))?;
     let about = inside.join(format!("{name}.dist-info"));
     put(&program.licences, &about.join("licenses"))?;
-    let mut fields = Vec::new();
-    for file in fs::read_dir(&program.licences)? {
-        let name = file?.file_name();
-        fields.push(format!("License-File: {}\n", name.to_string_lossy()));
-    }
-    fields.sort();
-    let fields = fields.concat() + "License-Expression: ";
+    let fields = format!("License-File: {LIBRARIES}\nLicense-Expression: ");
     replace(
         &about.join("METADATA"),
         &[("License-Expression: ", fields.as_str())],
@@ -77,7 +79,12 @@ pub(super) fn build(staging: &Staging<'_>) -> anyhow::Result<String> {
     let mut pack = python("wheel");
     pack.arg("pack").arg("--dest-dir").arg(staging.out);
     staging.run(pack.arg(&inside))?;
-    Ok(format!("{name}-py3-none-{platform}.whl"))
+    let mut wheels = vec![format!("{name}-py3-none-{platform}.whl")];
+    if options.has_pure_wheel {
+        put(&staging.work.join(&pure), &staging.out.join(&pure))?;
+        wheels.push(pure);
+    }
+    Ok(wheels)
 }
 
 /// By which pip tells whether the program runs on a machine.
