@@ -37,17 +37,14 @@ publish_crates() {
 }
 
 publish_npm() {
-    skip_without NPM_TOKEN
-    local url file name
-    url=$(npm config get registry)
-    # npm fills in the variable, so the token is in no file.
-    echo "${url#*:}:_authToken=\${NPM_TOKEN}" >npmrc
+    skip_without NPM_TRUSTED_PUBLISHER
+    local file name
     for file in "$files"/npm-*.tgz; do
         name=$(basename "$file" "-$version.tgz")
         if [[ -n $(npm view "${name#npm-}@$version" version 2>/dev/null) ]]; then
             echo "npm has ${name#npm-} $version already"
         else
-            npm publish --userconfig npmrc "$file"
+            npm publish "$file"
         fi
     done
 }

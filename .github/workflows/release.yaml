@@ -39,7 +39,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: cargo xtask release --check plugins verifier prover
+      - run: cargo xtask release --check plugins verifier prover licences
 
   security:
     name: Audit
@@ -50,10 +50,15 @@ jobs:
       security-events: write
 
   image:
-    name: Build the image and the packages
+    name: Build the image and the packages for ${{ matrix.processor }}
     needs: [ci, modules, security]
-    runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    strategy:
+      matrix:
+        include:
+          - {processor: amd64, system: ubuntu-24.04, artifact: files}
+          - {processor: arm64, system: ubuntu-24.04-arm, artifact: files-arm64}
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 180
     environment: release
     permissions:
       contents: read
@@ -62,6 +67,7 @@ jobs:
       attestations: write
     env:
       IMAGE: ${{ vars.IMAGE }}
+      PROCESSOR: ${{ matrix.processor }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -73,40 +79,37 @@ jobs:
             echo "the tag is $GITHUB_REF_NAME, host/cli/Cargo.toml says $version" >&2
             exit 1
           fi
-      - name: Build without a registry
-        if: env.IMAGE == ''
+      - name: Build the image
         run: |
-          echo "::warning::Skipped the image's registry, because IMAGE is not set. See .github/RELEASING.md."
-          docker build --file deployments/containers/Dockerfile --tag aureole .
-      - name: Log in to the registry
-        if: env.IMAGE != ''
-        env:
-          REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
-          REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
-        run: printf '%s' "$REGISTRY_PASSWORD" | docker login --username "$REGISTRY_USER" --password-stdin "${IMAGE%%/*}"
-      - name: Build and push
-        if: env.IMAGE != ''
-        id: push
-        run: |
-          # The driver of this builder can attach attestations to what it pushes.
-          docker buildx create --use --name release
-          docker buildx build --file deployments/containers/Dockerfile --platform linux/amd64 \
-            --sbom=true --provenance=mode=max \
+          docker build --file deployments/containers/Dockerfile \
             --label "org.opencontainers.image.title=aureole" \
             --label "org.opencontainers.image.version=${GITHUB_REF_NAME#v}" \
             --label "org.opencontainers.image.revision=$GITHUB_SHA" \
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
             --label "org.opencontainers.image.licenses=MIT OR Apache-2.0" \
-            --tag "$IMAGE:${GITHUB_REF_NAME#v}" --metadata-file pushed.json --push .
-          digest=$(jq --exit-status --raw-output '."containerimage.digest"' pushed.json)
-          echo "digest=$digest" >> "$GITHUB_OUTPUT"
-          echo "image=$IMAGE@$digest" >> "$GITHUB_OUTPUT"
+            --tag aureole .
       - name: Build the plugins
         run: cargo xtask plugins
       - name: The image works in every role
+        run: |
+          deployments/compose/try.sh
+          docker run --rm --entrypoint grep aureole '^halo2_proofs ' /usr/share/doc/aureole/LICENSES
+      - name: Skip the registry
+        if: env.IMAGE == ''
+        run: echo "::warning::Skipped the image's registry, because IMAGE is not set. See .github/RELEASING.md."
+      - name: Push the image that was tried
+        if: env.IMAGE != ''
+        id: push
         env:
-          AUREOLE_IMAGE: ${{ steps.push.outputs.image || 'aureole' }}
-        run: deployments/compose/try.sh
+          REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
+          REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
+        run: |
+          printf '%s' "$REGISTRY_PASSWORD" | docker login --username "$REGISTRY_USER" --password-stdin "${IMAGE%%/*}"
+          tag=$IMAGE:${GITHUB_REF_NAME#v}-$PROCESSOR
+          docker tag aureole "$tag"
+          docker push "$tag"
+          digest=$(docker buildx imagetools inspect "$tag" --format '{{json .Manifest}}' | jq -er .digest)
+          echo "digest=$digest" >> "$GITHUB_OUTPUT"
       - name: Bill of materials
         if: env.IMAGE != ''
         uses: anchore/sbom-action@e22c389904149dbc22b58101806040fa8d37a610 # v0.24.0
@@ -135,21 +138,23 @@ jobs:
           subject-digest: ${{ steps.push.outputs.digest }}
           push-to-registry: true
           create-storage-record: false
+      # The image's binary runs with the C library of Debian 12. One built on the runner would need a newer one.
       - name: What is published beside the image
         env:
-          AUREOLE_IMAGE: ${{ steps.push.outputs.image || 'aureole' }}
+          DIGEST: ${{ steps.push.outputs.digest }}
         run: |
-          version=${GITHUB_REF_NAME#v}
-          container=$(docker create "$AUREOLE_IMAGE")
-          docker cp "$container:/usr/local/bin/aureole" aureole
-          docker rm "$container"
-          cargo xtask release crates npm chart program --binary ./aureole \
-            --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
-          mv target/dist files
-          cp target/plugins/merkle.wasm files/
+          docker cp "$(docker create aureole):/usr/local/bin/aureole" aureole
+          options=(--binary ./aureole --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY")
+          if [ "$PROCESSOR" = amd64 ]; then
+            cargo xtask release crates npm chart program "${options[@]}" --image "${IMAGE:-aureole}"
+            mv target/dist files
+            cp target/plugins/merkle.wasm files/
+          else
+            cargo xtask package "${options[@]}" --out files
+          fi
           if [ -n "$IMAGE" ]; then
-            mv aureole.spdx.json "files/aureole-$version.spdx.json"
-            echo "$AUREOLE_IMAGE" > files/image.txt
+            mv aureole.spdx.json "files/aureole-${GITHUB_REF_NAME#v}-$PROCESSOR.spdx.json"
+            echo "$IMAGE@$DIGEST" > "files/image-$PROCESSOR.txt"
           fi
           cd files
           rm SHA256SUMS
@@ -166,17 +171,14 @@ jobs:
           subject-checksums: files/SHA256SUMS
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: files
+          name: ${{ matrix.artifact }}
           path: files
           if-no-files-found: error
 
   packages:
-    name: Package on ${{ matrix.system }}
+    name: Package on macOS
     needs: [ci, modules, security]
-    strategy:
-      matrix:
-        system: [ubuntu-24.04-arm, macos-15]
-    runs-on: ${{ matrix.system }}
+    runs-on: macos-15
     timeout-minutes: 180
     environment: release
     permissions:
@@ -188,23 +190,15 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      # The image's binary runs with the C library of Debian 12. One built on the runner would need a newer one.
-      - name: Build in the image and package
-        if: runner.os == 'Linux'
-        run: |
-          docker build --file deployments/containers/Dockerfile --tag aureole .
-          docker cp "$(docker create aureole):/usr/local/bin/aureole" aureole
-          cargo xtask package --binary ./aureole --out files
       - name: Build and package
-        if: runner.os != 'Linux'
-        run: cargo xtask package --out files
+        run: cargo xtask package --out files --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - name: Attest the files
         uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
         with:
           subject-checksums: files/SHA256SUMS
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: files-${{ matrix.system }}
+          name: files-macos
           path: files
           if-no-files-found: error
 
@@ -226,10 +220,51 @@ jobs:
           GH_TOKEN: ${{ github.token }}
         run: gh run download "$GITHUB_RUN_ID" --repo "$GITHUB_REPOSITORY" --name files --dir files
       - run: tests/packages/try.sh files
+        env:
+          IMAGE: ${{ vars.IMAGE }}
+
+  tag:
+    name: Give both images the tag that the chart names
+    needs: [try, packages]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    environment: release
+    permissions:
+      # The files of this run.
+      actions: read
+      # The attestation is signed as this workflow.
+      id-token: write
+      attestations: write
+    env:
+      IMAGE: ${{ vars.IMAGE }}
+    steps:
+      - name: Tag
+        if: env.IMAGE != ''
+        id: tag
+        env:
+          GH_TOKEN: ${{ github.token }}
+          REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
+          REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
+        run: |
+          gh run download "$GITHUB_RUN_ID" --repo "$GITHUB_REPOSITORY" --pattern 'files*' --dir parts
+          printf '%s' "$REGISTRY_PASSWORD" | docker login --username "$REGISTRY_USER" --password-stdin "${IMAGE%%/*}"
+          tag=$IMAGE:${GITHUB_REF_NAME#v}
+          docker buildx imagetools create --tag "$tag" \
+            "$(cat parts/files/image-amd64.txt)" "$(cat parts/files-arm64/image-arm64.txt)"
+          digest=$(docker buildx imagetools inspect "$tag" --format '{{json .Manifest}}' | jq -er .digest)
+          echo "digest=$digest" >> "$GITHUB_OUTPUT"
+      - name: Attest the provenance
+        if: env.IMAGE != ''
+        uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+        with:
+          subject-name: ${{ vars.IMAGE }}
+          subject-digest: ${{ steps.tag.outputs.digest }}
+          push-to-registry: true
+          create-storage-record: false
 
   publish:
     name: Publish
-    needs: [try, packages]
+    needs: tag
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
@@ -273,7 +308,7 @@ jobs:
       # The files of this run.
       actions: read
       contents: read
-      # PyPI gives this workflow a short-lived token.
+      # npm and PyPI give this workflow a short-lived token.
       id-token: write
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -285,10 +320,16 @@ jobs:
         run: |
           gh run download "$GITHUB_RUN_ID" --repo "$GITHUB_REPOSITORY" --pattern 'files*' --dir parts
           cp parts/files-*/*.whl parts/files/
+      # Trusted publishing needs npm 11.5.1 or later, which comes with this Node.
+      - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
+        if: matrix.registry == 'npm'
+        with:
+          node-version: ^24.5.0
+          package-manager-cache: false
       - name: Upload
         env:
           REGISTRY: ${{ matrix.registry }}
           CARGO_REGISTRY_TOKEN: ${{ matrix.registry == 'crates' && secrets.CARGO_REGISTRY_TOKEN || '' }}
-          NPM_TOKEN: ${{ matrix.registry == 'npm' && secrets.NPM_TOKEN || '' }}
+          NPM_TRUSTED_PUBLISHER: ${{ vars.NPM_TRUSTED_PUBLISHER }}
           PYPI_TRUSTED_PUBLISHER: ${{ vars.PYPI_TRUSTED_PUBLISHER }}
         run: .github/publish.sh "$REGISTRY" parts/files "${GITHUB_REF_NAME#v}"
