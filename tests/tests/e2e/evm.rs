@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use aureole_client::rest::{CheckRequest, TaskRequest, VerifyRequest};
 use aureole_tests::{
-    Node, Options, binary, cli, fixture, fixture_path, plugin, plugin_path, verify_on_chain,
+    Node, Options, binary, cli, fixture, fixture_path, http, plugin, plugin_path, verify_on_chain,
 };
 use serde_json::{Value, json};
 
@@ -166,6 +166,53 @@ async fn a_contract_verifies_one_proof_of_two_inputs() -> anyhow::Result<()> {
     assert_eq!(run(folder, "verify proof")?["valid"], true);
     let contract = at_node("circuit contract preimage-evm --together 2 -o Verifier.sol")?;
     verify_on_chain(folder, &contract, "proof")?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_node_with_other_parameters_than_a_circuits_gives_no_verdict_proof_or_contract()
+-> anyhow::Result<()> {
+    let options = |unsafe_setup| Options {
+        unsafe_setup,
+        own_params: true,
+        ..Options::default()
+    };
+    for was_unsafe in [false, true] {
+        let mut node = Node::start_with(options(was_unsafe))?;
+        aureole_tests::released::import_ceremony(&node.data_dir().join("params"))?;
+        let circuit = node.upload(plugin("preimage-evm")?).await?.default_circuit;
+        let (circuit, input) = (
+            circuit.context("no circuit")?,
+            json!({"message": ["1", "2"]}),
+        );
+        let task = node.submit(&circuit, input.clone()).await?.id;
+        node.done(&task).await?;
+        let bundle = format!("/api/v1/tasks/{task}/bundle");
+        let file = http::get(node.url(), &bundle)?.json()?;
+        let request = json!({"circuit": circuit, "file": file}).to_string();
+        let verify =
+            |node: &Node| http::post_json(node.url(), "/api/v1/proofs/verify:file", &request);
+        assert_eq!(verify(&node)?.status, 200);
+
+        node.kill()?;
+        node.restart_with(options(!was_unsafe))?;
+        let contract = format!("/api/v1/circuits/{circuit}/contract");
+        for answer in [
+            verify(&node)?,
+            http::get(node.url(), &bundle)?,
+            http::get(node.url(), &contract)?,
+        ] {
+            let answer = answer.json()?;
+            assert_eq!(answer["code"], "node.verifier_failed", "{answer}");
+            assert!(answer["detail"].to_string().contains("--unsafe-setup"));
+        }
+        let (client, task) = (node.client()?, node.submit(&circuit, input).await?);
+        let task = client
+            .wait_task(&task.id, aureole_tests::PATIENCE, |_| {})
+            .await?;
+        let error = task.error.context("a proof under another key was served")?;
+        assert!(error.detail().contains("--unsafe-setup"), "{error}");
+    }
     Ok(())
 }
 

@@ -15,6 +15,8 @@ pub use self::shared::SharedVerifier;
 /// A proof and its claimed public inputs.
 #[derive(Clone, Debug)]
 pub struct Claim {
+    /// The digest of the verifying key that the ledger names. A verdict from any other key is an error.
+    pub key: Digest,
     /// 32 bytes each, in the circuit's order.
     pub public_inputs: Vec<u8>,
     /// The proof's bytes.
@@ -53,7 +55,7 @@ pub struct VerifyError {
 /// Verifies proofs before they are accepted.
 ///
 /// It must run in another process than the one that made the proof, must check the exact length of
-/// the proof and of the public inputs first, and must verify under the key of the circuit named.
+/// the proof and of the public inputs first, and must verify under the key that the claim names.
 #[async_trait]
 pub trait Verifier: Send + Sync + fmt::Debug + 'static {
     /// Names this build of the verifier, so that the proofs it accepted can be found if it turns

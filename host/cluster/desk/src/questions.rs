@@ -136,6 +136,7 @@ fn screen(statement: &Statement, claim: &aureole_verbs::Claim) -> Result<Screene
     }
     let proof = claim.proof.clone();
     Ok(Ok(Claim {
+        key: statement.facts.key_digest,
         public_inputs,
         proof,
     }))

@@ -24,7 +24,7 @@ use aureole_worker_engine::{Contract, Provers};
 use crate::questions::Screened;
 use crate::queue::{Queue, Queues, Ticket, lock};
 use crate::storage;
-use crate::verifier::{ChildVerifier, LARGE_K, verdict};
+use crate::verifier::{ChildVerifier, LARGE_K, OTHER_KEY, same_key, verdicts_on};
 
 /// Most contracts, keys and parameters that are being written at once, including those that wait for the child.
 const FILES_MAX: usize = 16;
@@ -104,14 +104,7 @@ impl Verifications {
     /// When the key cannot be made here, or is another.
     pub async fn check_key(&self, facts: &CircuitFacts) -> Result<(), VerifyError> {
         let made = self.verifier.key(facts.circuit_digest).await?.digest;
-        if made != facts.key_digest {
-            let reason = format!(
-                "it made the key {made}, and the ledger has {}",
-                facts.key_digest
-            );
-            return Err(VerifyError { reason });
-        }
-        Ok(())
+        same_key(made, facts.key_digest)
     }
 
     /// Takes room for a request's proofs.
@@ -165,10 +158,13 @@ impl Verifications {
         tenant: &TenantId,
         facts: &CircuitFacts,
     ) -> Result<Contract, Problem> {
-        self.verifier.expect_key(facts);
         let (verifier, circuit) = (Arc::clone(&self.verifier), facts.circuit_digest);
-        self.run(tenant, async move { verifier.contract(circuit).await })
-            .await
+        self.run(
+            tenant,
+            facts,
+            async move { verifier.contract(circuit).await },
+        )
+        .await
     }
 
     /// Returns the verifying key for a proof file.
@@ -177,10 +173,11 @@ impl Verifications {
         tenant: &TenantId,
         facts: &CircuitFacts,
     ) -> Result<Option<Vec<u8>>, Problem> {
-        self.verifier.expect_key(facts);
         let (verifier, circuit) = (Arc::clone(&self.verifier), facts.circuit_digest);
-        self.run(tenant, async move { verifier.key_for_file(circuit).await })
-            .await
+        self.run(tenant, facts, async move {
+            verifier.key_for_file(circuit).await
+        })
+        .await
     }
 
     /// Returns the file of a circuit's public parameters.
@@ -189,21 +186,39 @@ impl Verifications {
         tenant: &TenantId,
         facts: &CircuitFacts,
     ) -> Result<Vec<u8>, Problem> {
-        self.verifier.expect_key(facts);
         let (verifier, circuit) = (Arc::clone(&self.verifier), facts.circuit_digest);
-        self.run(tenant, async move { verifier.params_file(circuit).await })
-            .await
+        self.run(
+            tenant,
+            facts,
+            async move { verifier.params_file(circuit).await },
+        )
+        .await
     }
 
-    /// Queues the writing of a file.
+    /// Queues the writing of a file, which must be for the ledger's key.
     async fn run<T: Send + 'static>(
         &self,
         tenant: &TenantId,
+        facts: &CircuitFacts,
         work: impl Future<Output = Result<T, VerifyError>> + Send + 'static,
     ) -> Result<T, Problem> {
+        self.verifier.expect_key(facts);
+        let (all, facts) = (self.clone(), *facts);
+        let work = async move {
+            all.check_key(&facts).await?;
+            work.await
+        };
         let done = self.files.run(tenant, 0, FILE_TIME, work).await?;
-        done.map_err(|error| storage(&error, "the verifier failed"))
+        done.map_err(|error| {
+            other_key(&error).unwrap_or_else(|| storage(&error, "the verifier failed"))
+        })
     }
+}
+
+/// Tells the caller of a key that differs from the ledger's, because a retry cannot help.
+fn other_key(VerifyError { reason }: &VerifyError) -> Option<Problem> {
+    let problem = || Problem::new(codes::node::VERIFIER_FAILED, reason.clone());
+    reason.starts_with(OTHER_KEY).then(problem)
 }
 
 /// The time of so many valid proofs in full batches on a slow core: 1.6 ms each at 3,000 bytes and k = 11.
@@ -233,7 +248,7 @@ impl Queued {
             tracing::error!(%circuit, %error, "a caller's proof has no verdict");
             meters.count("failed", count);
             let detail = "the verifier failed, which says nothing about the proof; try again";
-            Problem::new(codes::node::VERIFIER_FAILED, detail)
+            other_key(&error).unwrap_or_else(|| Problem::new(codes::node::VERIFIER_FAILED, detail))
         })?;
         let valid = found.iter().filter(|it| **it == Verdict::Valid).count();
         meters.count("valid", valid);
@@ -289,7 +304,7 @@ impl Verifier for InTurn {
             }
             self.all.meters.batch(claims.len());
             *lock(&self.ended) = Instant::now();
-            return Ok(found.verdicts.into_iter().map(verdict).collect());
+            return verdicts_on(claims, found);
         }
     }
 }

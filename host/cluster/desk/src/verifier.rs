@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use async_trait::async_trait;
 use aureole_coordinator::{CircuitKey, Claim, Verdict, Verifier, VerifyError};
 use aureole_ledger::{CircuitFacts, Digest};
-use aureole_worker_engine::{Contract, Provers};
+use aureole_worker_engine::{Contract, Provers, Verdicts};
 
 /// The program, as receipts name it.
 const PROGRAM: &str = concat!("aureole ", env!("CARGO_PKG_VERSION"));
@@ -16,6 +16,10 @@ const BUILDS_MAX: usize = 4096;
 
 /// From this k on, loading a circuit or verifying a proof over Pasta may hold a process for seconds.
 pub(crate) const LARGE_K: u32 = 18;
+
+/// Begins the error for a key that differs from the ledger's. That error names no path, so callers may read it.
+pub(crate) const OTHER_KEY: &str =
+    "this node has other public parameters than the circuit was prepared with";
 
 /// Verifies in child processes of its own.
 #[derive(Debug)]
@@ -92,7 +96,27 @@ impl ChildVerifier {
     }
 }
 
-pub(crate) fn verdict(verdict: aureole_prover::Verdict) -> Verdict {
+/// Refuses a key that differs from the ledger's.
+pub(crate) fn same_key(made: Digest, expected: Digest) -> Result<(), VerifyError> {
+    if made == expected {
+        return Ok(());
+    }
+    let reason = format!(
+        "{OTHER_KEY}: its key is {made}, not {expected}; start it with the earlier parameters, and give \
+         `--unsafe-setup` a data folder of its own"
+    );
+    Err(VerifyError { reason })
+}
+
+/// Returns a child's verdicts, if they come from the key that each claim names.
+pub(crate) fn verdicts_on(claims: &[Claim], found: Verdicts) -> Result<Vec<Verdict>, VerifyError> {
+    for claim in claims {
+        same_key(found.key, claim.key)?;
+    }
+    Ok(found.verdicts.into_iter().map(verdict).collect())
+}
+
+fn verdict(verdict: aureole_prover::Verdict) -> Verdict {
     match verdict {
         aureole_prover::Verdict::Valid => Verdict::Valid,
         aureole_prover::Verdict::Invalid { reason } => Verdict::Invalid {
@@ -163,15 +187,15 @@ impl Verifier for ChildVerifier {
     }
 
     async fn verify(&self, circuit: Digest, claims: &[Claim]) -> Result<Vec<Verdict>, VerifyError> {
-        let claims = claims.iter();
-        let claims: Vec<(&[u8], &[u8])> = claims
+        let pairs: Vec<(&[u8], &[u8])> = claims
+            .iter()
             .map(|claim| (claim.public_inputs.as_slice(), claim.proof.as_slice()))
             .collect();
-        let verdicts = self.provers(&circuit).verify_batch(&circuit, &claims).await;
+        let verdicts = self.provers(&circuit).verify_batch(&circuit, &pairs).await;
         let verdicts = verdicts.map_err(|error| VerifyError {
             reason: error.to_string(),
         })?;
-        Ok(verdicts.verdicts.into_iter().map(verdict).collect())
+        verdicts_on(claims, verdicts)
     }
 }
 

@@ -185,8 +185,12 @@ pub(crate) enum Reply {
     Checked { micros: u64 },
     /// The witness does not satisfy the circuit.
     Unsatisfied(Box<Unsatisfied>),
-    /// One for each proof.
-    Verdicts { verdicts: Vec<Verdict>, micros: u64 },
+    /// One for each proof, and the digest of the verifying key that gave them.
+    Verdicts {
+        verdicts: Vec<Verdict>,
+        key: Key,
+        micros: u64,
+    },
 }
 
 /// A prover's peak memory during a request, and the keys that it keeps.

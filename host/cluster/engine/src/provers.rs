@@ -71,6 +71,8 @@ pub struct Proved {
 /// Verdicts, in the order of the proofs, and the time they took.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdicts {
+    /// The digest of the verifying key that gave them. It depends on the process's parameters.
+    pub key: Digest,
     /// One for each proof.
     pub verdicts: Vec<Verdict>,
     /// Wall time inside the process.
@@ -374,12 +376,6 @@ impl Provers {
                 item: "the batch of proofs",
                 value,
                 limit,
-            });
-        }
-        if proofs.is_empty() {
-            return Ok(Verdicts {
-                verdicts: Vec::new(),
-                took: Duration::ZERO,
             });
         }
         let blobs: Vec<&[u8]> = proofs

@@ -127,6 +127,7 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
 async fn prepare(workers: u32) -> anyhow::Result<(Arc<Group>, Orders)> {
     let recording = tokio::task::spawn_blocking(|| Recording::make(DEPTH, RECORDED)).await??;
     let claim = Claim {
+        key: recording.facts.key_digest,
         public_inputs: recording.public_inputs.clone(),
         proof: recording.proofs.first().context("no proof")?.clone(),
     };

@@ -382,6 +382,7 @@ mod tests {
             let (shared, proof) = (Arc::clone(&shared), proof.to_vec());
             let public_inputs = Vec::new();
             let claim = Claim {
+                key: Digest::of(b"key"),
                 public_inputs,
                 proof,
             };
@@ -412,6 +413,7 @@ mod tests {
         let calls = (0..).zip(waits).map(|(index, wait)| async move {
             tokio::time::sleep(Duration::from_millis(10 * index)).await;
             let claim = Claim {
+                key: Digest::of(b"key"),
                 public_inputs: Vec::new(),
                 proof: GOOD.to_vec(),
             };

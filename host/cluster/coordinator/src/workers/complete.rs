@@ -331,6 +331,7 @@ impl Inner {
         let read = self.depot.get(public_inputs, PUBLIC_INPUT_BYTES_MAX).await;
         let public_inputs = read.map_err(|error| missing("public inputs", &error))?;
         let mut claim = Claim {
+            key: facts.key_digest,
             public_inputs: public_inputs.to_vec(),
             proof: proof.to_vec(),
         };
@@ -364,6 +365,7 @@ impl Inner {
             Err(_) => Err(invalid("it is not encrypted with the task's key")),
         };
         Ok(Claim {
+            key: sealed.key,
             public_inputs: open(&sealed.public_inputs)?,
             proof: open(&sealed.proof)?,
         })

@@ -8,6 +8,7 @@
 
 mod errors;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -45,6 +46,8 @@ pub(super) struct Prover {
     /// threads would grow with the square of the cores.
     pool: Option<Arc<ThreadPool>>,
     key_makers: KeyMakers,
+    /// The digests of verifying keys in memory, by circuit. It saves hashing a key's whole text for each verdict.
+    key_digests: BTreeMap<[u8; 32], Key>,
     /// The circuit of the last proof, until its next proof has been prepared.
     proved: Option<Arc<Loaded>>,
 }
@@ -81,6 +84,7 @@ impl Prover {
             arriving: PartialCircuit::default(),
             pool: None,
             key_makers: KeyMakers::default(),
+            key_digests: BTreeMap::new(),
             proved: None,
         }
     }
@@ -103,6 +107,10 @@ impl Prover {
 
     /// In a verifier, answers that the circuit's key is pending until other threads have made it.
     fn require_key(&mut self, circuit: &Arc<Loaded>) -> Result<(), Reply> {
+        if !self.backend(circuit)?.has_verifying_key(circuit) {
+            // A key that is made again may be another one.
+            self.key_digests.clear();
+        }
         if !self.settings.verifies_only {
             return Ok(());
         }
@@ -513,7 +521,7 @@ impl Prover {
         Ok((reply, vec![json!(contract).to_string().into_bytes()]))
     }
 
-    fn verify(&self, circuit: &Loaded, blobs: &Blobs) -> Result<(Reply, Blobs), Reply> {
+    fn verify(&mut self, circuit: &Loaded, blobs: &Blobs) -> Result<(Reply, Blobs), Reply> {
         let (pairs, rest) = blobs.as_chunks::<2>();
         if !rest.is_empty() {
             let detail = "the public inputs of a proof are missing".to_owned();
@@ -521,12 +529,14 @@ impl Prover {
         }
         // The reported time is without the key's.
         let backend = self.backend(circuit)?;
-        if !backend.has_verifying_key(circuit) {
+        let made = || -> Result<Key, Reply> {
             self.check_memory(circuit, false)?;
-            backend
-                .verifying_key(circuit)
-                .map_err(|error| refusal(&error, ProverStep::Keygen))?;
-        }
+            let facts = backend.verifying_key(circuit);
+            let facts = facts.map_err(|error| refusal(&error, ProverStep::Keygen))?;
+            Ok(Key(facts.key_digest.0))
+        };
+        let known = self.key_digests.get(&circuit.digest().0).copied();
+        let key = known.map_or_else(made, Ok)?;
         let start = Instant::now();
         let pairs: Vec<(&[u8], &[u8])> = pairs
             .iter()
@@ -535,7 +545,12 @@ impl Prover {
         let verdicts = backend.verify_proofs(circuit, circuit.witnesses(), &pairs);
         let verdicts = verdicts.map_err(|error| refusal(&error, ProverStep::Verification))?;
         let micros = micros(start.elapsed().max(Duration::from_micros(1)));
-        Ok(plain(Reply::Verdicts { verdicts, micros }))
+        self.key_digests.insert(circuit.digest().0, key);
+        Ok(plain(Reply::Verdicts {
+            verdicts,
+            key,
+            micros,
+        }))
     }
 }
 

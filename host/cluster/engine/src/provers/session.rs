@@ -358,7 +358,15 @@ impl Session {
             .call(&request, blobs, VERIFICATION, limit, &mut |_| {})
             .await?
         {
-            (Reply::Verdicts { verdicts, micros }, _) => Ok(Verdicts {
+            (
+                Reply::Verdicts {
+                    verdicts,
+                    key,
+                    micros,
+                },
+                _,
+            ) => Ok(Verdicts {
+                key: Digest::from_bytes(key.0),
                 verdicts,
                 took: Duration::from_micros(micros),
             }),
