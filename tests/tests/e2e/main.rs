@@ -53,6 +53,7 @@ mod rollout;
 mod sealed;
 mod see;
 mod services;
+mod sharing;
 mod shutdown;
 mod stored_key;
 mod strangers;

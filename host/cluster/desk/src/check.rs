@@ -169,8 +169,8 @@ impl Handle<CheckInput> for Desk {
             input,
             reveal,
         } = check;
-        let facts = self.ready_facts(caller, &circuit)?;
-        let record = self.circuit_record(caller, &circuit)?;
+        let record = self.circuit_to_use(caller, &circuit)?;
+        let facts = self.facts_of(&record)?;
         // A retired plugin's component may have been deleted.
         let reference = rest::PluginRef::Digest(*record.plugin.as_bytes());
         usable(&self.plugin_record(caller, &reference)?, &reference)?;

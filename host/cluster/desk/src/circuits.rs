@@ -4,7 +4,7 @@ use aureole_api::{Problem, ceremony, codes, rest};
 use aureole_ledger::commands::{RegisterCircuit, RegisterWeighed, WeighCircuit};
 use aureole_ledger::{
     CircuitId, CircuitRecord, CircuitState, Command, Digest, Outcome, PluginFacts, PluginRecord,
-    PluginState, State,
+    PluginState, Role, State,
 };
 use aureole_store::DepotError;
 use aureole_verbs::{Blob, Caller, DownloadCircuit, GetCircuit, PutCircuit};
@@ -187,17 +187,39 @@ impl Desk {
         }
     }
 
-    /// Returns a circuit, if its plugin is visible to the caller.
+    /// Returns a circuit, if the caller may read it.
     pub(super) fn circuit_record(
         &self,
         caller: &Caller,
         id: &CircuitId,
     ) -> Result<CircuitRecord, Problem> {
+        self.circuit_if(id, |state, circuit| reads(state, caller, circuit))
+    }
+
+    /// Returns a circuit for new work or a change, if its plugin is visible to the caller.
+    pub(super) fn circuit_to_use(
+        &self,
+        caller: &Caller,
+        id: &CircuitId,
+    ) -> Result<CircuitRecord, Problem> {
+        self.circuit_if(id, |state, circuit| {
+            let plugin = state.plugin(&circuit.plugin);
+            plugin.is_some_and(|plugin| sees(caller, plugin))
+        })
+    }
+
+    /// Returns a circuit. One that is not allowed is reported as unknown.
+    pub(super) fn circuit_if(
+        &self,
+        id: &CircuitId,
+        is_allowed: impl Fn(&State, &CircuitRecord) -> bool,
+    ) -> Result<CircuitRecord, Problem> {
         self.coordinator
             .read(|state| {
-                let circuit = state.circuit(id)?;
-                let plugin = state.plugin(&circuit.plugin)?;
-                sees(caller, plugin).then(|| circuit.clone())
+                state
+                    .circuit(id)
+                    .filter(|it| is_allowed(state, it))
+                    .cloned()
             })
             .ok_or_else(|| {
                 let detail =
@@ -212,18 +234,32 @@ impl Desk {
         caller: &Caller,
         id: &CircuitId,
     ) -> Result<aureole_ledger::CircuitFacts, Problem> {
-        match self.circuit_record(caller, id)?.state {
+        self.facts_of(&self.circuit_record(caller, id)?)
+    }
+
+    /// As [`Desk::ready_facts`], after the caller's access was checked.
+    pub(super) fn facts_of(
+        &self,
+        record: &CircuitRecord,
+    ) -> Result<aureole_ledger::CircuitFacts, Problem> {
+        let id = record.id;
+        match &record.state {
             CircuitState::Ready(facts) => {
-                self.note_use(*id);
-                Ok(facts)
+                self.note_use(id);
+                Ok(*facts)
             }
             CircuitState::Preparing => Err(Problem::new(
                 codes::circuit::NOT_READY,
                 format!("circuit {id} is being prepared"),
             )),
-            CircuitState::Rejected(problem) => Err(api_problem(&problem)),
+            CircuitState::Rejected(problem) => Err(api_problem(problem)),
         }
     }
+}
+
+/// Whether a caller may read a circuit and verify its proofs.
+pub(super) fn reads(state: &State, caller: &Caller, circuit: &CircuitRecord) -> bool {
+    caller.role == Role::Admin || state.may_read(&caller.tenant, circuit)
 }
 
 /// Writes parameters as they are stored.

@@ -55,7 +55,7 @@ impl Desk {
         caller: &Caller,
         mut submission: SubmitTask,
     ) -> Result<SubmitTask, Problem> {
-        let (Some(key), Target::Plugin { plugin, .. }) =
+        let (Some(key), Target::Plugin { plugin, params }) =
             (&submission.idempotency_key, &mut submission.target)
         else {
             return Ok(submission);
@@ -66,15 +66,32 @@ impl Desk {
         let circuit = self.circuit_of_key(caller, key).await?;
         let first = self.coordinator.read(|state| {
             let record = state.plugin(&state.circuit(&circuit?)?.plugin)?;
-            let facts = record.facts.as_ref().filter(|_| sees(caller, record))?;
+            let facts = record.facts.as_ref()?;
             let fits = facts.name == *name
                 && version
                     .as_ref()
                     .is_none_or(|version| facts.version == *version);
-            fits.then_some(record.component)
+            fits.then(|| {
+                (
+                    record.component,
+                    facts.default_circuit,
+                    sees(caller, record),
+                )
+            })
         });
-        if let Some(component) = first {
-            *plugin = PluginRef::Digest(*component.as_bytes());
+        match first {
+            Some((component, _, true)) => *plugin = PluginRef::Digest(*component.as_bytes()),
+            // The caller has lost that version, so only the circuit's id can name it.
+            Some((component, default, false)) => {
+                let params = params
+                    .as_ref()
+                    .map(|it| Digest::of(it.to_string().as_bytes()));
+                let asked = params.map(|it| CircuitId::of(&component, &it)).or(default);
+                if let Some(same) = asked.filter(|_| asked == circuit) {
+                    submission.target = Target::Circuit(same);
+                }
+            }
+            None => {}
         }
         Ok(submission)
     }

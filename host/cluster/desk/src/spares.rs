@@ -17,7 +17,7 @@ impl Handle<KeepCircuit> for Desk {
         caller: &Caller,
         KeepCircuit { circuit }: KeepCircuit,
     ) -> Result<rest::Circuit, Problem> {
-        self.ready_facts(caller, &circuit)?;
+        self.facts_of(&self.circuit_to_use(caller, &circuit)?)?;
         if let Some(command) = self.needed_use(circuit, true) {
             // The command has only one successful outcome.
             let _ = self.propose(command).await?;

@@ -11,7 +11,7 @@ use aureole_verbs::{
     VerifyProofs,
 };
 
-use super::{Desk, Handle, contracts::field, plugins::sees, questions::Question, queue::lock};
+use super::{Desk, Handle, circuits::reads, contracts::field, questions::Question, queue::lock};
 
 /// Entries of the cache, at about 500 bytes each. A full cache is cleared.
 const KEPT_MAX: usize = 1024;
@@ -112,7 +112,7 @@ impl Desk {
                 .filter(
                     |it| matches!(&it.state, CircuitState::Ready(facts) if facts.key_digest == key),
                 )
-                .filter(|it| state.plugin(&it.plugin).is_some_and(|it| sees(caller, it)))
+                .filter(|it| reads(state, caller, it))
                 .map(|it| (it.id, it.params))
                 .collect()
         });

@@ -76,7 +76,7 @@ impl Desk {
     ) -> Result<CircuitId, Problem> {
         match target {
             ResolvedTarget::Circuit(id) => {
-                let record = self.circuit_record(caller, id)?;
+                let record = self.circuit_to_use(caller, id)?;
                 let reference = rest::PluginRef::Digest(*record.plugin.as_bytes());
                 usable(&self.plugin_record(caller, &reference)?, &reference)?;
                 self.admit_single(caller, id).await?;

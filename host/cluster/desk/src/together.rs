@@ -72,7 +72,7 @@ impl Desk {
         caller: &Caller,
         circuit: &CircuitId,
     ) -> Result<(rest::PluginRef, Value), Problem> {
-        let record = self.circuit_record(caller, circuit)?;
+        let record = self.circuit_to_use(caller, circuit)?;
         let params = self.documents.get(&record.params).await?;
         Ok((
             rest::PluginRef::Digest(*record.plugin.as_bytes()),

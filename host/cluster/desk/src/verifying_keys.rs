@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::commands;
-use aureole_ledger::{CircuitRecord, CircuitState, Digest, Outcome, State, VerifyingKeyName};
+use aureole_ledger::{CircuitState, Digest, Outcome, State, VerifyingKeyName};
 use aureole_verbs::{
     Caller, GetCircuitKey, GetVerifyingKey, ListVerifyingKeys, Perform, PublishVerifyingKey,
     RevokeVerifyingKey,
 };
 
-use super::plugins::sees;
+use super::circuits::reads;
 use super::{Desk, Handle};
 
 // === impl Desk ===
@@ -91,7 +91,7 @@ impl Handle<PublishVerifyingKey> for Desk {
         } = publish;
         let current = self.perform(caller, GetVerifyingKey { name: name.clone() });
         let _guard = self.lock_for_change(&only_if, current).await?;
-        self.ready_facts(caller, &circuit)?;
+        self.facts_of(&self.circuit_to_use(caller, &circuit)?)?;
         // Each tenant has its own names, so another tenant may use the same one.
         let command = commands::PublishVerifyingKey {
             name: name.clone(),
@@ -172,17 +172,13 @@ fn revocations(state: &State, caller: &Caller) -> Vec<rest::Revocation> {
     if state.revocations().next().is_none() {
         return Vec::new();
     }
-    let is_seen = |circuit: &CircuitRecord| {
-        let plugin = state.plugin(&circuit.plugin);
-        plugin.is_some_and(|plugin| sees(caller, plugin))
-    };
     let seen: BTreeSet<Digest> = state
         .circuits()
         .filter_map(|circuit| match &circuit.state {
             CircuitState::Ready(facts) => Some((circuit, facts.key_digest)),
             CircuitState::Preparing | CircuitState::Rejected(_) => None,
         })
-        .filter(|(circuit, key)| state.revocation(key).is_some() && is_seen(circuit))
+        .filter(|(circuit, key)| state.revocation(key).is_some() && reads(state, caller, circuit))
         .map(|(_, key)| key)
         .collect();
     let revocations = state.revocations();

@@ -73,6 +73,18 @@ pub struct PluginFacts {
     pub default_circuit: Option<CircuitId>,
 }
 
+// === impl Visibility ===
+
+impl Visibility {
+    pub(crate) fn includes(&self, tenant: &TenantId) -> bool {
+        match self {
+            Self::Private => false,
+            Self::Shared(with) => with.contains(tenant),
+            Self::Public => true,
+        }
+    }
+}
+
 // === impl PluginRecord ===
 
 impl PluginRecord {
@@ -86,14 +98,8 @@ impl PluginRecord {
         &'a self,
         tenant: &'a TenantId,
     ) -> impl Iterator<Item = &'a TenantId> {
-        self.holders.iter().filter_map(move |(holder, visibility)| {
-            let is_shown = match visibility {
-                Visibility::Private => false,
-                Visibility::Shared(with) => with.contains(tenant),
-                Visibility::Public => true,
-            };
-            is_shown.then_some(holder)
-        })
+        let holders = self.holders.iter();
+        holders.filter_map(move |(holder, shared)| shared.includes(tenant).then_some(holder))
     }
 
     /// Says whether the plugin is retired.

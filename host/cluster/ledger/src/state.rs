@@ -11,6 +11,7 @@ mod key_names;
 mod listed;
 mod outbox;
 mod queue;
+mod readers;
 mod shared;
 mod spares;
 mod spent;
@@ -122,6 +123,8 @@ pub(crate) struct Facts {
     pub(crate) later_signers: BTreeMap<Digest, Vec<Signer>>,
     /// The unconfirmed keys of circuits that are being prepared.
     pub(crate) offers: BTreeMap<CircuitId, OfferKey>,
+    /// The tenants that may read circuits without seeing their plugins.
+    pub(crate) readers: readers::Readers,
 }
 
 /// A ceremony's public parameters, for circuits of up to 2^k rows.

@@ -265,6 +265,7 @@ impl CompleteTask {
         {
             // The proof is stored, and must stay verifiable.
             state.set_spare(circuit, None);
+            state.add_reader(*circuit, &tenant);
         }
         self.measure(state, &kind, threads);
         state.settle_charge(&tenant, &lease, thread_ms(&self.timings, threads), now);

@@ -98,6 +98,7 @@ impl MarkArchive {
 impl RaiseLevel {
     /// The level never falls, because the log may already contain commands of that level.
     pub(super) fn apply(&self, state: &mut State) -> Step {
+        let had_readers = state.has_readers();
         let facts = state.facts_mut();
         if facts.level < crate::BILL_LEVEL && self.level >= crate::BILL_LEVEL {
             facts.bills.since = facts.time;
@@ -106,6 +107,9 @@ impl RaiseLevel {
         facts.level = self.level.max(facts.level);
         if !had_spares && state.has_spares() {
             state.find_spares();
+        }
+        if !had_readers && state.has_readers() {
+            state.find_readers();
         }
         Ok(Outcome::LevelRaised)
     }

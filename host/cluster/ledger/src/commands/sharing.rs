@@ -52,7 +52,8 @@ impl SharePlugin {
         check_actor(&self.actor)?;
         let plugin = state.plugin(component);
         let before = plugin.and_then(|plugin| plugin.holders.get(tenant));
-        if *before.ok_or(Refusal::UnknownPlugin(*component))? == self.visibility {
+        let is_same = *before.ok_or(Refusal::UnknownPlugin(*component))? == self.visibility;
+        if is_same && !state.drop_readers(component, tenant) {
             return Ok(Outcome::PluginShared);
         }
         if self.visibility != Visibility::Private {
@@ -72,6 +73,7 @@ impl SharePlugin {
         if let Some(shown) = plugin.and_then(|plugin| plugin.holders.get_mut(tenant)) {
             shown.clone_from(&self.visibility);
         }
+        state.drop_readers(component, tenant);
         state.release_public(component);
         let act = Act::PluginShared {
             component: *component,
@@ -104,6 +106,11 @@ impl RetirePlugin {
         };
         let trail = &mut state.facts_mut().trail;
         trail.add(now, &self.actor, concerned.unwrap_or_default(), act);
+        for (owner, shared) in &holders {
+            if tenant.is_none_or(|tenant| tenant == owner) {
+                state.keep_readers(*component, owner, shared, now);
+            }
+        }
         if let Some(tenant) = tenant.filter(|_| holders.len() > 1) {
             if let Some(plugin) = state.plugin_mut(component) {
                 plugin.holders.remove(tenant);
@@ -203,6 +210,7 @@ impl State {
             if plugin.holders.is_empty() {
                 self.facts_mut().plugins.remove(component);
                 self.facts_mut().later_signers.remove(component);
+                self.facts_mut().readers.retired.remove(component);
                 let circuits: Vec<_> = self.circuits_of_plugin(component).collect();
                 for circuit in &circuits {
                     self.remove_circuit(circuit);

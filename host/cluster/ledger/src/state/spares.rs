@@ -125,6 +125,7 @@ impl State {
     /// Drops a circuit that has no unfinished tasks.
     pub(crate) fn remove_circuit(&mut self, id: &CircuitId) {
         self.set_spare(id, None);
+        self.facts.readers.with_proofs.remove(id);
         if let Some(record) = self.facts.circuits.remove(id) {
             self.index.discount_circuit(&record);
         }

@@ -220,3 +220,28 @@ fn from_level_10_a_plugin_has_its_first_signer_and_the_newest_ones() {
         assert!(signers.eq(all.clone().take(1).chain(all.skip(20 - later))));
     }
 }
+
+#[test]
+fn a_retirement_keeps_the_readers_of_earlier_circuits_from_level_11_on() {
+    for (level, is_kept) in [(10, false), (LEVEL, true)] {
+        let (mut ledger, earlier) = Ledger::with_circuit();
+        accept(&mut ledger, RaiseLevel { level });
+        accept(
+            &mut ledger,
+            share("default", "component", Visibility::Public),
+        );
+        accept(&mut ledger, retire("component"));
+        accept(&mut ledger, upload("default", "component"));
+        ledger.now += 1;
+        let later = ledger.circuit_command("component", "later", 7);
+        accept(&mut ledger, later);
+        let state = &ledger.state;
+        let read = state
+            .circuits()
+            .filter(|it| state.may_read(&tenant("acme"), it));
+        assert_eq!(
+            Vec::from_iter(read.map(|it| it.id)),
+            Vec::from_iter(is_kept.then_some(earlier))
+        );
+    }
+}

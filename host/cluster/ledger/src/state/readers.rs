@@ -1,0 +1,89 @@
+//! The tenants that may still read a circuit and verify its proofs after they have lost its plugin.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::State;
+use crate::{CircuitId, CircuitRecord, Digest, Millis, TaskKind, TaskPhase, TenantId, Visibility};
+
+/// An entry goes when its circuit or its plugin is forgotten.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Readers {
+    /// The tenants that have a stored proof of each circuit.
+    pub(crate) with_proofs: BTreeMap<CircuitId, BTreeSet<TenantId>>,
+    /// By plugin and owner: when the owner last retired it, and how it was shared until then.
+    pub(crate) retired: BTreeMap<Digest, BTreeMap<TenantId, (Millis, Visibility)>>,
+}
+
+impl Readers {
+    /// The level that introduced these records.
+    const LEVEL: u32 = 11;
+}
+
+impl State {
+    /// Says whether a tenant may read a circuit and verify its proofs. New work needs more: a visible plugin.
+    pub fn may_read(&self, tenant: &TenantId, circuit: &CircuitRecord) -> bool {
+        let Readers {
+            with_proofs,
+            retired,
+        } = &self.facts.readers;
+        let plugin = self.plugin(&circuit.plugin);
+        let with_proofs = with_proofs.get(&circuit.id);
+        let mut retired = retired.get(&circuit.plugin).into_iter().flatten();
+        plugin.is_some_and(|plugin| plugin.is_visible_to(tenant))
+            || with_proofs.is_some_and(|tenants| tenants.contains(tenant))
+            || retired.any(|(owner, (at, shared))| {
+                circuit.registered_at <= *at && (owner == tenant || shared.includes(tenant))
+            })
+    }
+
+    pub(crate) const fn has_readers(&self) -> bool {
+        self.level() >= Readers::LEVEL
+    }
+
+    /// Lets a tenant read the circuit of its proof for good.
+    pub(crate) fn add_reader(&mut self, circuit: CircuitId, tenant: &TenantId) {
+        if self.has_readers() && self.circuit(&circuit).is_some() {
+            let tenants = self.facts.readers.with_proofs.entry(circuit);
+            tenants.or_default().insert(tenant.clone());
+        }
+    }
+
+    /// Adds the readers of the proofs that the ledger still has, when the cluster reaches the level.
+    pub(crate) fn find_readers(&mut self) {
+        let done = self
+            .tasks()
+            .filter(|task| task.phase() == TaskPhase::Done && !task.id.is_sealed());
+        let found = done.filter_map(|task| match task.kind {
+            TaskKind::Prove { circuit, .. } => Some((circuit, task.tenant.clone())),
+            TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. } => None,
+        });
+        for (circuit, tenant) in BTreeSet::from_iter(found) {
+            self.add_reader(circuit, &tenant);
+        }
+    }
+
+    /// Lets a retiring owner, and the tenants that it shares the plugin with, read the circuits that exist now.
+    pub(crate) fn keep_readers(
+        &mut self,
+        plugin: Digest,
+        owner: &TenantId,
+        shared: &Visibility,
+        now: Millis,
+    ) {
+        if self.has_readers() {
+            // A circuit may have been registered under a leader whose clock was ahead.
+            let at = now.max(self.time());
+            let owners = self.facts.readers.retired.entry(plugin).or_default();
+            owners.insert(owner.clone(), (at, shared.clone()));
+        }
+    }
+
+    /// Ends the share that an owner's retirement has kept. Returns whether there was one.
+    pub(crate) fn drop_readers(&mut self, plugin: &Digest, owner: &TenantId) -> bool {
+        let owners = self.facts.readers.retired.get_mut(plugin);
+        let kept = owners.and_then(|owners| owners.get_mut(owner));
+        kept.is_some_and(|(_, shared)| std::mem::take(shared) != Visibility::Private)
+    }
+}
