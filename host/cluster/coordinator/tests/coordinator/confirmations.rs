@@ -178,6 +178,28 @@ async fn a_proof_is_made_again_if_the_confirmed_key_is_not_the_offered_one() {
 }
 
 #[tokio::test]
+async fn a_witness_is_blamed_only_under_a_confirmed_key() {
+    for cause in ["plugin.nondeterministic", "witness.unsatisfied"] {
+        let (node, mut worker) = offered(b"key").await;
+        for code in ["input.invalid", "witness.unsatisfied"] {
+            let held = attempt_of(&worker.lease().await);
+            worker.fail(held, code, false).await;
+        }
+        assert_eq!(
+            [1, 2].map(|task| node.task(task).phase()),
+            [TaskPhase::Failed, TaskPhase::Queued]
+        );
+        let mut held = attempt(TASK, 1);
+        if cause == "witness.unsatisfied" {
+            assert_eq!(completes(&node, &mut worker, held, b"key").await, None);
+            held = attempt_of(&worker.lease().await);
+        }
+        worker.fail(held, cause, false).await;
+        assert_eq!(node.task(2).problem().unwrap().code, cause);
+    }
+}
+
+#[tokio::test]
 async fn running_and_queued_proofs_fail_with_their_circuit_also_under_the_next_leader() {
     let (node, mut worker) = offered(b"key").await;
     let running = [attempt(TASK, 1), attempt_of(&worker.lease().await)];

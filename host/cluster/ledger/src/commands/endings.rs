@@ -126,7 +126,13 @@ impl FailAttempt {
 
     pub(super) fn end(&self, state: &mut State, processor_ms: u64) -> Step {
         let attempt = AttemptRef::new(self.task, self.attempt);
-        state.check_holder(attempt, &self.worker)?;
+        let kind = state.check_holder(attempt, &self.worker)?.0.kind;
+        if !self.retryable && state.doubt_offer(&kind, &self.problem, self.now) {
+            return Ok(Outcome::AttemptEnded {
+                requeued: true,
+                stop: Vec::new(),
+            });
+        }
         let is_outage = state.level() >= Outage::LEVEL && Outage::of(&self.problem).is_some();
         let cost = match (self.retryable, self.problem.code.as_str()) {
             (true, codes::HANDED_BACK) => Cost::Return,

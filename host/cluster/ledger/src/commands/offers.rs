@@ -11,6 +11,9 @@ use crate::{
     TaskKind, TaskRecord, WorkerId, codes,
 };
 
+/// From this level on, a failure under an unconfirmed key is not final.
+const DOUBT_LEVEL: u32 = 11;
+
 /// Records the key that a running preparation has made. The attempt only waits from now on, so it takes nothing of
 /// its worker. While an earlier offer stands, this changes nothing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,6 +64,21 @@ impl State {
     pub fn provable_circuit(&self, id: &CircuitId) -> Option<(&CircuitRecord, &CircuitFacts)> {
         let offered = || Some((self.circuit(id)?, &self.facts().offers.get(id)?.facts));
         self.ready_circuit(id).or_else(offered)
+    }
+
+    /// Ends the offer under which a proof has failed, because the unconfirmed circuit may be the cause. Returns
+    /// whether the proof now waits for its circuit. A plugin's own refusal of an input does not depend on the offer.
+    pub(super) fn doubt_offer(&mut self, kind: &TaskKind, problem: &Problem, now: Millis) -> bool {
+        let TaskKind::Prove { circuit, .. } = kind else {
+            return false;
+        };
+        let is_in_doubt = self.level() >= DOUBT_LEVEL
+            && self.offer_for(kind).is_some()
+            && !problem.code.starts_with("input.");
+        if is_in_doubt {
+            self.close_offer(circuit, None, now);
+        }
+        is_in_doubt
     }
 
     /// Ends a circuit's offer. Unless it has the `confirmed` key, the attempts that used it end too.

@@ -133,3 +133,25 @@ fn preparations_and_inspections_cannot_be_cancelled() {
     assert_eq!(ledger.task(task_id(1)).phase(), TaskPhase::Queued);
     assert_eq!(codes::CANCELLED, "task.cancelled");
 }
+
+#[test]
+fn a_failure_under_an_offered_key_is_final_only_below_level_11() {
+    use aureole_ledger::commands::{OfferKey, RaiseLevel};
+    for (level, is_final) in [(10, true), (11, false)] {
+        let mut ledger = Ledger::with_plugin("component");
+        let _ = ledger.apply(&RaiseLevel { level }.into());
+        let _ = ledger.apply(&ledger.circuit_command("component", "params", 1));
+        let circuit = CircuitId::of(&digest("component"), &digest("params"));
+        let _ = ledger.apply(&ledger.submit_command(circuit, 2));
+        let offer = OfferKey {
+            attempt: ledger.lease(1, "a"),
+            worker: crate::kit::worker("a"),
+            facts: facts("a"),
+            now: ledger.now,
+        };
+        let _ = ledger.apply(&offer.into());
+        let proof = ledger.lease(2, "a");
+        let _ = ledger.apply(&ledger.fail_command(proof, "a", "witness.unsatisfied", false));
+        assert_eq!(ledger.task(task_id(2)).is_finished(), is_final);
+    }
+}
