@@ -3,8 +3,8 @@
 use std::io;
 use std::time::Duration;
 
-use reqwest::StatusCode;
-use reqwest::header::{CONTENT_RANGE, RANGE};
+use reqwest::header::{AUTHORIZATION, CONTENT_RANGE, LOCATION, RANGE};
+use reqwest::{Method, RequestBuilder, Response, StatusCode, redirect};
 use tokio::fs::File;
 use tokio::io::AsyncWriteExt as _;
 
@@ -12,6 +12,9 @@ use crate::{is_loopback, trust::tls};
 
 /// How long a server may send nothing.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
+
+/// More redirects of one request are taken for a loop.
+const REDIRECTS_MAX: usize = 10;
 
 /// Appends what `file` lacks of the file at `url`, which may have `max` bytes. `file` must be open for
 /// appending. `progress` gets the bytes so far and in all.
@@ -24,13 +27,11 @@ pub async fn resume(
     max: u64,
     mut progress: impl FnMut(u64, u64),
 ) -> io::Result<()> {
-    // A mirror's address may contain a password.
-    let failed = |error: reqwest::Error| io::Error::other(error.without_url());
     let mut done = file.metadata().await?.len();
     let request = http_client(url, SILENCE_MAX)?
         .get(url)
         .header(RANGE, format!("bytes={done}-"));
-    let mut response = request.send().await.map_err(failed)?;
+    let mut response = follow(request).await?;
     let range = response.headers().get(CONTENT_RANGE);
     let continues = range.is_some_and(|range| {
         range
@@ -69,6 +70,7 @@ pub async fn resume(
 #[doc(hidden)]
 pub fn http_client(url: &str, silence_max: Duration) -> io::Result<reqwest::Client> {
     let mut client = reqwest::Client::builder()
+        .redirect(redirect::Policy::none())
         .connect_timeout(silence_max)
         .read_timeout(silence_max)
         .tls_backend_preconfigured(tls(true, None).map_err(io::Error::other)?)
@@ -77,4 +79,50 @@ pub fn http_client(url: &str, silence_max: Duration) -> io::Result<reqwest::Clie
         client = client.no_proxy();
     }
     client.build().map_err(io::Error::other)
+}
+
+/// Sends a request of [`http_client`], and follows redirects. Only the first origin gets the credentials: reqwest would
+/// send them to another host that redirects to itself. It is only for the program `aureole`.
+///
+/// A redirect that cannot be followed is an error of the kind `InvalidData`.
+#[doc(hidden)]
+pub async fn follow(request: RequestBuilder) -> io::Result<Response> {
+    let refused = |why: &str| {
+        io::Error::new(
+            io::ErrorKind::InvalidData,
+            format!("the server redirects {why}: tell its operator"),
+        )
+    };
+    let (client, request) = request.build_split();
+    let mut request = request.map_err(failed)?;
+    let origin = request.url().origin();
+    for _ in 0..=REDIRECTS_MAX {
+        let copy = request.try_clone();
+        let response = client.execute(request).await.map_err(failed)?;
+        let (status, location) = (response.status().as_u16(), response.headers().get(LOCATION));
+        let url = location.and_then(|it| response.url().join(it.to_str().ok()?).ok());
+        let (301..=303 | 307 | 308, Some(url), Some(mut next)) = (status, url, copy) else {
+            return Ok(response);
+        };
+        if status == 303 || (status < 303 && next.method() == Method::POST) {
+            (*next.method_mut(), *next.body_mut()) = (Method::GET, None);
+        }
+        if url.origin() != origin {
+            // A login's form has the token in its body.
+            if next.method() == Method::POST && next.body().is_some() {
+                return Err(refused(
+                    "a login to another host, which must not get your token",
+                ));
+            }
+            next.headers_mut().remove(AUTHORIZATION);
+        }
+        *next.url_mut() = url;
+        request = next;
+    }
+    Err(refused(&format!("more than {REDIRECTS_MAX} times")))
+}
+
+/// A mirror's address may contain a password, and a redirect's a token.
+fn failed(error: reqwest::Error) -> io::Error {
+    io::Error::other(error.without_url())
 }

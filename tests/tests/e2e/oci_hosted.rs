@@ -7,7 +7,7 @@ use aureole_servers::Registry;
 use aureole_tests::{http, plugin};
 use axum::body::Bytes;
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
-use axum::response::{AppendHeaders, IntoResponse as _, Response};
+use axum::response::{AppendHeaders, IntoResponse as _, Redirect, Response};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::{Value, json};
 
@@ -22,7 +22,7 @@ struct Rules {
     tokens: bool,
     /// Whether reading needs no account.
     public: bool,
-    /// Answers that each replace one read of a path with this text.
+    /// Answers that each replace one read of a path, or one login, with this text. A redirect's text is its target.
     faults: Vec<(&'static str, u16, String)>,
 }
 
@@ -82,9 +82,12 @@ impl Proxy {
         if let Some(at) = rules
             .faults
             .iter()
-            .position(|it| reads && path.contains(it.0))
+            .position(|it| (reads || it.0 == "/token") && path.contains(it.0))
         {
             let (_, status, body) = rules.faults.remove(at);
+            if status == 307 {
+                return Ok(Redirect::temporary(&body).into_response());
+            }
             return Ok(
                 (StatusCode::from_u16(status)?, [("retry-after", "0")], body).into_response(),
             );
@@ -236,5 +239,59 @@ async fn a_released_tag_keeps_its_bytes_whatever_the_registry_answers() -> anyho
             .text()?
             .contains(&operator.digest)
     );
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_credential_follows_redirects_to_another_host() -> anyhow::Result<()> {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
+    let other = format!("http://{}", listener.local_addr()?);
+    let (layer, (tell, leaks)) = (plugin("merkle")?, std::sync::mpsc::channel());
+    let storage = move |uri: Uri, headers: HeaderMap, body: Bytes| {
+        let _ = tell.send(headers.contains_key("authorization") || !body.is_empty());
+        std::future::ready(match uri.path() {
+            "/region/layer" => layer.clone().into_response(),
+            "/region/token" => r#"{"token": "user"}"#.into_response(),
+            path => Redirect::temporary(&format!("/region{path}")).into_response(),
+        })
+    };
+    tokio::spawn(axum::serve(listener, axum::Router::new().fallback(storage)).into_future());
+    let (proxy, mut operator) = (Proxy::start().await?, Operator::new()?);
+    let _node = operator.start(false)?;
+    let login = proxy.login("");
+    operator.write("config.json", login.to_string())?;
+    operator.run(&proxy.publish("merkle.wasm"))?.text()?;
+
+    let identity = json!({"auths": {&proxy.address: {"identitytoken": "swordfish"}}});
+    let away = |path| format!("{other}/{path}");
+    for (tokens, config, path, target, refusal) in [
+        (false, &login, "/blobs/", away("layer"), None),
+        (true, &login, "/blobs/", away("layer"), None),
+        (true, &login, "/token", away("token"), None),
+        (true, &login, "/token", "/token/moved".to_owned(), None),
+        (true, &identity, "/token", "/token/moved".to_owned(), None),
+        (
+            true,
+            &identity,
+            "/token",
+            away("token"),
+            Some("another host"),
+        ),
+        (false, &login, "/blobs/", away("loop"), Some("10 times")),
+    ] {
+        proxy.follow(tokens, false, vec![(path, 307, target)]);
+        operator.write("config.json", config.to_string())?;
+        match refusal {
+            Some(words) => operator.fails(&proxy.upload(), words)?,
+            None => drop(operator.run(&proxy.upload())?.text()?),
+        }
+    }
+
+    // A mirror has its password in its address.
+    proxy.follow(false, false, vec![("/mirror", 307, away("layer"))]);
+    let url = format!("http://ada:password@{}/mirror", proxy.address);
+    let mut file = tokio::fs::File::from_std(tempfile::tempfile()?);
+    aureole_client::download::resume(&url, &mut file, u64::MAX, |_, _| {}).await?;
+    assert_eq!(Vec::from_iter(leaks.try_iter()), [false; 18]);
     Ok(())
 }

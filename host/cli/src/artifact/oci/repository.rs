@@ -3,10 +3,11 @@
 //! The crate `oci-client` cannot limit a manifest's size, log in after a refusal, or use an identity token.
 
 use std::time::Duration;
-use std::{env, fmt};
+use std::{env, fmt, io};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
-use aureole_client::{download::http_client, is_loopback};
+use aureole_client::download::{follow, http_client};
+use aureole_client::is_loopback;
 use docker_credential::DockerCredential::{self, IdentityToken, UsernamePassword};
 use http_auth::ChallengeRef;
 use reqwest::header::{
@@ -262,7 +263,12 @@ impl<'a> Repository<'a> {
 async fn send(request: impl Fn() -> RequestBuilder) -> anyhow::Result<Response> {
     let mut pauses = RETRY_PAUSES_MS.map(Duration::from_millis).into_iter();
     loop {
-        let answer = request().send().await.map_err(connection_failed)?;
+        let answer = follow(request())
+            .await
+            .map_err(|error| match error.kind() {
+                io::ErrorKind::InvalidData => anyhow!(error),
+                _ => connection_failed(anyhow!(error)),
+            })?;
         let asked = answer.headers().get(RETRY_AFTER);
         let asked = asked.and_then(|it| it.to_str().ok()?.parse().ok());
         let pause = pauses
@@ -277,7 +283,9 @@ async fn send(request: impl Fn() -> RequestBuilder) -> anyhow::Result<Response> 
 
 async fn body(mut answer: Response, name: &str, max: u64) -> anyhow::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    while let Some(chunk) = answer.chunk().await.map_err(connection_failed)? {
+    // A redirect's URL may contain a token.
+    let failed = |error: reqwest::Error| connection_failed(anyhow!(error.without_url()));
+    while let Some(chunk) = answer.chunk().await.map_err(failed)? {
         bytes.extend_from_slice(&chunk);
         ensure!(
             bytes.len() as u64 <= max,
@@ -293,9 +301,8 @@ async fn document(answer: Response) -> Value {
     serde_json::from_slice(&bytes.unwrap_or_default()).unwrap_or_default()
 }
 
-fn connection_failed(error: reqwest::Error) -> anyhow::Error {
-    // A redirect's URL may contain a token.
-    anyhow!(error.without_url()).context(format!(
+fn connection_failed(error: anyhow::Error) -> anyhow::Error {
+    error.context(format!(
         "the connection failed (list a registry without TLS in {PLAIN_HTTP}, and name a private CA in SSL_CERT_FILE)"
     ))
 }
