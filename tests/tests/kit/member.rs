@@ -221,3 +221,16 @@ fn the_contract_accepts_a_claim_once_and_only_in_its_scope() -> anyhow::Result<(
     );
     Ok(())
 }
+
+#[test]
+fn the_organiser_is_warned_of_a_commitment_that_lost_a_digit() -> anyhow::Result<()> {
+    for flag in ["", "--for evm"] {
+        let script = format!(
+            "for name in ada bob eve; do aureole member identity $name.secret {flag}; done > members.txt
+             sed '2s/.$//' members.txt | aureole member group - {flag} -o group 2>&1"
+        );
+        let output = shell(&Author::new(None)?, &script)?;
+        assert!(output.contains("warning: line 2: fewer than"), "{output}");
+    }
+    Ok(())
+}

@@ -20,7 +20,7 @@ const HEADING: &str = "commitment";
 /// The leaves of the group's tree. A removed member leaves a 0, as in Semaphore.
 pub(super) fn read<F: Poseidon>(text: &str) -> anyhow::Result<Vec<F>> {
     let (mut leaves, mut lines) = (Vec::new(), HashMap::new());
-    let (mut removed, mut short) = (Vec::new(), Vec::new());
+    let (mut removed, mut short, mut cut) = (Vec::new(), Vec::new(), Vec::new());
     for (line, cell) in cells(text)? {
         let leaf: F = leaf(&cell).with_context(|| format!("line {line}"))?;
         if leaf == F::ZERO {
@@ -29,6 +29,9 @@ pub(super) fn read<F: Poseidon>(text: &str) -> anyhow::Result<Vec<F>> {
             bail!("line {line} repeats line {first}: remove one of them");
         } else if leaf.to_repr()[ADDRESS_BYTES..].iter().all(|it| *it == 0) {
             short.push(line);
+        } else if cell.strip_prefix("0x").is_some_and(|it| it.len() < 64) {
+            // No refusal, because other tools leave out leading zeros.
+            cut.push(line);
         }
         ensure!(
             leaves.len() < MEMBERS_MAX,
@@ -45,6 +48,10 @@ pub(super) fn read<F: Poseidon>(text: &str) -> anyhow::Result<Vec<F>> {
         (
             short,
             "the number is too short for a commitment, so no secret can prove with it",
+        ),
+        (
+            cut,
+            "fewer than a commitment's 64 digits; if one was lost, that member cannot vote, so check before you publish",
         ),
     ] {
         if !lines.is_empty() {
