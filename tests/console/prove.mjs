@@ -216,6 +216,7 @@ const STORIES = {
 
 try {
   await STORIES[story]();
+  assert.doesNotMatch(String(browser.complaints), /repeats a failed call/);
 } catch (error) {
   console.error(await page.locator("body").innerText(), browser.complaints);
   throw error;

@@ -74,10 +74,11 @@ impl Application {
     fn finish(&self, command: &mut Command) -> anyhow::Result<()> {
         let output = command.current_dir(self.path()).output()?;
         let said = [output.stdout, output.stderr].concat();
+        let said = String::from_utf8_lossy(&said);
+        // A repeated call would hide a fault of ours. WebKit needs it, and its console does not reach this output.
         ensure!(
-            output.status.success(),
-            "{}",
-            String::from_utf8_lossy(&said)
+            output.status.success() && !said.contains("repeats a failed call"),
+            "{said}"
         );
         Ok(())
     }

@@ -68,11 +68,16 @@ export async function serve(folder, headers = {}) {
   return { url: `http://127.0.0.1:${server.address().port}`, requests };
 }
 
+/** Chromium's warnings of repeated calls. A test takes out those that it causes, and any other fails the script. */
+export const repeats = [];
+process.on("exit", () => repeats.length && console.error(repeats.join("\n")));
+
 /** Starts Chromium with a new profile. */
 export async function chromium(...flags) {
   const args = ["--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update", ...flags];
   const options = { executablePath: BROWSER, args, ignoreDefaultArgs: ["--disable-extensions"] };
   const browser = await createRequire(`${TOOLS}/package.json`)("playwright-core").chromium.launchPersistentContext("", options);
   browser.setDefaultTimeout(300_000);
+  browser.on("console", (it) => it.text().includes("repeats a failed call") && repeats.push(it.text()));
   return browser;
 }

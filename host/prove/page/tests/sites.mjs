@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { cpSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { after, test } from "node:test";
-import { application, assertValid, chromium, digestOf, example, ISOLATED, install, recipes, serve, tool } from "./kit.mjs";
+import { application, assertValid, chromium, digestOf, example, ISOLATED, install, recipes, repeats, serve, tool } from "./kit.mjs";
 
 install();
 const [site, isolated, cdn] = [await serve("."), await serve(".", ISOLATED), await serve(".")];
@@ -77,10 +77,11 @@ for (const [fault, [script, threads, workers]] of Object.entries({
   test(`it proves if ${fault}`, async () => {
     assert.deepEqual(await visit(`${isolated.url}/own.html`, changed("worker.js", (it) => script + it)), ["verified", threads]);
     assert.equal(isolated.requests.splice(0).filter((path) => path === "/copy/worker.js").length, workers);
+    assert.equal(repeats.splice(0).length, fault.includes("80 MiB") ? 0 : 1);
   });
 }
 
-test("both packages repeat a call once after a trap of their module", async () => {
+test("both packages warn and repeat a call once after a trap of their module", async () => {
   // These workers take the place of the first ones, and trap in their first WebAssembly call.
   const trap = 'new Proxy({}, { get: () => () => { throw new WebAssembly.RuntimeError("out of bounds"); } })';
   const script = `Object.defineProperty(WebAssembly.Instance.prototype, "exports", { value: ${trap} });`;
@@ -92,12 +93,14 @@ test("both packages repeat a call once after a trap of their module", async () =
     };
     assert.deepEqual(await withTraps(1), ["verified", 1]);
     await assert.rejects(withTraps(2), /RuntimeError: out of bounds/);
+    assert.deepEqual(repeats.splice(0).map((it) => it.split(" ")[0]), Array(2).fill(`aureole-${name}`));
   }
 });
 
 test("a crash on one thread is the caller's error", async () => {
   const options = changed("worker.js", (it) => onVerb(`if (verb === "keys") ${REFUSE}`) + it);
   await assert.rejects(visit(`${isolated.url}/own.html`, options), /may lack memory/);
+  assert.equal(repeats.splice(0).length, 1);
 });
 
 test("an error names the file and the response", async () => {

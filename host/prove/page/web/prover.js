@@ -184,10 +184,12 @@ export class Circuit {
         try {
           return await unless(work(running), running.ended);
         } catch (error) {
-          if (running.fallback()) continue;
-          if (isRepeated || !isModuleFault(Object(error))) throw error;
-          isRepeated = true;
-          running.end(error);
+          if (!running.fallback()) {
+            if (isRepeated || !isModuleFault(Object(error))) throw error;
+            isRepeated = true;
+            running.end(error);
+          }
+          console.warn(`aureole-prove repeats a failed call in a new worker: ${Object(error).code}`);
         } finally {
           running.onStage = undefined;
           signal?.removeEventListener("abort", cancel);

@@ -45,7 +45,10 @@ export async function verify(file, options = {}) {
   const job = { packed: await own("verifier.bin", filesUrl), recipient, file: await bytesOf(file) };
   let answer = await (node ? run(new TextDecoder().decode(await own("worker.js", filesUrl)), job, signal) : inBrowser(filesUrl, job, signal));
   // In WebKitGTK the module now and then traps on a file that it otherwise verifies. A verdict is never asked for twice.
-  if (!node && "trapped" in answer) answer = await inBrowser(filesUrl, job, signal);
+  if (!node && "trapped" in answer) {
+    console.warn("aureole-verify repeats a failed call in a new worker: its module trapped");
+    answer = await inBrowser(filesUrl, job, signal);
+  }
   if ("error" in answer) {
     throw new Error(answer.error + (answer.work ? `: if you expect so large a circuit, pass maxWork: ${answer.work}` : ""));
   }
