@@ -148,6 +148,7 @@ const STORIES = {
     await field("Plugin").selectOption("merkle");
     await press("Load");
     await field("leaf_index").fill("-1");
+    for (const random of await page.getByRole("button", { name: "Random value" }).all()) await random.click();
     requests.length = 0;
     await press("Prove");
     await refused("input.schema");
@@ -193,6 +194,31 @@ const STORIES = {
     await press("Load");
     await page.getByText("2^7 rows").waitFor();
     assert.deepEqual(requests.filter((it) => !it.startsWith("GET ")), [`POST ${url}/api/v1/circuits`]);
+  },
+
+  async examples() {
+    const values = (/** @type {string[]} */ ...names) => Promise.all(names.map((name) => field(name).inputValue()));
+    await page.goto(`${url}/prove`);
+    await press("Load");
+    await field("message 0").fill("37");
+    assert.deepEqual(await values("message 0", "message 1"), ["37", ""]);
+    await page.getByRole("button", { name: "Random value" }).last().click();
+    assert.match(String(await values("message 0", "message 1")), /^37,0x[0-9a-f]{64}$/);
+
+    await field("Plugin").selectOption("range");
+    await press("Load");
+    for (const [name, value] of Object.entries({ value: "37", lo: "18", hi: "99" })) await field(name).fill(value);
+    const [first] = await values("blinding");
+    await proves("");
+    await looksRight("prove-range");
+
+    await press("Fill with an example");
+    assert.deepEqual(await values("value", "blinding"), ["42", "123456789"]);
+    await press("Write JSON");
+    const { blinding, ...others } = JSON.parse(await field("Input as JSON").inputValue());
+    assert.deepEqual(others, { value: null, lo: null, hi: null });
+    for (const each of [first, blinding]) assert.match(each, /^0x[0-9a-f]{64}$/);
+    assert.notEqual(blinding, first);
   },
 
   async origins() {

@@ -160,6 +160,7 @@ try {
     for (const [name, label] of [["value", "private"], ["lo", "public"]])
       assert.equal(await page.locator(".field", { has: box(name) }).locator(".badge").textContent(), label);
     const blinding = await box("blinding").inputValue();
+    assert.match(blinding, /^0x[0-9a-f]{64}$/);
     await button("Prove").click();
     await page.getByText("must be between lo and hi").first().waitFor();
     browser.allow(/status of 422/);
@@ -232,6 +233,7 @@ try {
     await browser.isOpenToAll("circuit");
     await browser.picture("circuit");
     await page.getByLabel("leaf_index").fill("99");
+    for (const random of await button("Random value").all()) await random.click();
     await button("Check").click();
     await page.getByRole("alert").getByText("input.invalid").waitFor();
     await page.locator(".wrong", { hasText: "leaf_index" }).waitFor();

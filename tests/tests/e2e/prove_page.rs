@@ -50,6 +50,12 @@ async fn the_page_proves_with_a_first_party_plugin_a_file_and_a_nodes_circuit() 
 }
 
 #[tokio::test]
+async fn no_value_of_an_example_stays_beside_a_visitors_and_the_page_draws_the_blinding()
+-> anyhow::Result<()> {
+    told("examples", &Node::start()?).await
+}
+
+#[tokio::test]
 async fn only_a_page_of_a_listed_origin_fetches_a_component_and_its_parameters()
 -> anyhow::Result<()> {
     let site = tokio::net::TcpListener::bind("127.0.0.1:0").await?;

@@ -62,12 +62,17 @@ const hints = (schema) => [
   !schema.description && typeof schema.pattern === "string" && patternInWords(schema.pattern),
 ].filter(Boolean).join(" ");
 
-// An example string for a pattern.
-const sample = (schema) => {
-  if (Array.isArray(schema.examples) && schema.examples.length > 0) return schema.examples[0];
-  const digits = ELEMENT.exec(schema.pattern ?? "") ?? HEX.exec(schema.pattern ?? "");
+// The names of fields that hide other values. They start with a random value.
+const BLINDING = /blind|salt|randomness|trapdoor/i;
+
+// By text field, the function that gives it the value of a new form.
+const resets = new WeakMap();
+
+// A random string for a pattern, or an empty one. A field element is below the modulus of each of our fields.
+const drawn = (pattern) => {
+  const digits = ELEMENT.exec(pattern ?? "") ?? HEX.exec(pattern ?? "");
   if (!digits) return "";
-  const count = Math.min(Number(digits[1]), 512);
+  const count = Math.min(Number(digits[2] ?? digits[1]), 512);
   const random = crypto.getRandomValues(new Uint8Array(Math.ceil(count / 2)));
   random[0] &= 0x0f;
   return `0x${Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("").slice(0, count)}`;
@@ -75,6 +80,7 @@ const sample = (schema) => {
 
 const raw = (name, schema, given) => {
   const area = h("textarea", { rows: 4, spellcheck: "false" }, given === undefined ? "" : JSON.stringify(given, null, 2));
+  resets.set(area, () => "");
   const text = () => {
     if (area.value.trim() === "") return undefined;
     JSON.parse(area.value);
@@ -100,22 +106,30 @@ const flag = (name, schema, given) => {
 };
 
 const typed = (name, schema, given, required, isNumber) => {
-  const start = given ?? schema.default ?? (isNumber ? "" : undefined);
+  const isBlinding = BLINDING.test(name);
+  const draw = () => (isNumber ? "" : drawn(schema.pattern ?? (isBlinding ? "0x[0-9a-f]{64}" : "")));
+  const reset = () => String(schema.default ?? (isBlinding && required ? draw() : ""));
   const control = h("input", {
     type: "text", spellcheck: "false", autocomplete: "off", required: required && isNumber,
-    inputmode: isNumber ? "decimal" : undefined, value: start === null || start === undefined ? "" : String(start),
+    inputmode: isNumber ? "decimal" : undefined, value: String(given ?? reset()),
   });
-  const text = () => {
+  resets.set(control, reset);
+  const text = (missing) => {
     const value = isNumber ? control.value.trim() : control.value;
-    if (value === "" && (!required || isNumber)) return undefined;
+    if (value === "" && (!required || isNumber)) return required ? missing : undefined;
     // An invalid number is sent as a string, so that the node reports the error with its path.
     return isNumber && /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/.test(value) ? value : JSON.stringify(value);
   };
   const example = () => {
     if (control.value !== "") return;
-    control.value = isNumber ? String(schema.minimum ?? 0) : sample(schema);
+    control.value = isNumber ? String(schema.minimum ?? 0) : (schema.examples?.[0] ?? draw());
   };
-  return { element: field(name, control, hints(schema)), text, example, controls: [control] };
+  const element = field(name, control, hints(schema));
+  if (draw()) element.append(button("Random value", () => {
+    control.value = draw();
+    control.dispatchEvent(new Event("input", { bubbles: true }));
+  }, "small"));
+  return { element, text, example, controls: [control] };
 };
 
 const listed = (name, schema, given, context) => {
@@ -135,7 +149,7 @@ const listed = (name, schema, given, context) => {
   for (let index = 0; index < Math.max(least, start.length); index += 1) add(start[index]);
   const more = button("Add", () => { add(); items.at(-1)?.element.querySelector("input, select, textarea")?.focus(); }, "small");
   const element = h("fieldset", {}, h("legend", {}, name), schema.description && h("p", { class: "hint" }, prose(schema.description)), place, more);
-  const text = () => `[${items.map((item) => item.text() ?? "null").join(",")}]`;
+  const text = (missing) => `[${items.map((item) => item.text(missing) ?? "null").join(",")}]`;
   const example = () => {
     if (items.length === 0) add();
     items.forEach((item) => item.example?.());
@@ -153,8 +167,8 @@ const grouped = (name, schema, given, needed, context) => {
   const parts = Object.entries(schema.properties ?? {}).slice(0, PROPERTIES_MAX).sort((a, b) => rank(a) - rank(b)).map(([key, inner]) => [
     key, node(key, inner, given?.[key], required.has(key), context),
   ]);
-  const text = () => {
-    const said = parts.map(([key, part]) => [key, part.text()]).filter(([, value]) => value !== undefined);
+  const text = (missing) => {
+    const said = parts.map(([key, part]) => [key, part.text(missing)]).filter(([, value]) => value !== undefined);
     if (!needed && said.every(([, value]) => value === "false" || value === "[]")) return undefined;
     return `{${said.map(([key, value]) => `${JSON.stringify(key)}:${value}`).join(",")}}`;
   };
@@ -176,8 +190,8 @@ const grouped = (name, schema, given, needed, context) => {
 // A whole number that may also be a string, as large ones must be. One field takes both.
 const whole = (name, schema, given, required) => {
   const made = typed(name, schema, given, required, true);
-  const text = () => {
-    const said = made.text();
+  const text = (missing) => {
+    const said = made.text(missing);
     return /^\d+$/.test(said) && BigInt(said) >= 2n ** 64n ? JSON.stringify(said) : said;
   };
   return { ...made, text };
@@ -203,7 +217,7 @@ const varied = (name, schema, given, required, context) => {
   };
   show(given);
   const element = h("fieldset", {}, h("legend", {}, name), schema.description && h("p", { class: "hint" }, prose(schema.description)), field("Variant", control), place);
-  return { element, text: () => current.text(), example: () => current.example?.() };
+  return { element, text: (missing) => current.text(missing), example: () => current.example?.() };
 };
 
 const node = (name, written, given, required, context) => {
@@ -225,7 +239,8 @@ const node = (name, written, given, required, context) => {
   return raw(label, schema, given);
 };
 
-// Builds the form for a schema. `text` returns its JSON, `example` fills the empty fields, and `mark`
+// Builds the form for a schema. `text` returns its JSON, with its argument in place of a missing number.
+// `example` fills the empty fields, `reset` gives all text fields but one their starting value, and `mark`
 // highlights the field at an error's JSON pointer. `labels` names a badge for each field at the top.
 export const schemaForm = (schema, given, labels) => {
   const made = node("input", schema ?? {}, given, true, { root: schema ?? {}, depth: 0, top: true, labels });
@@ -236,5 +251,9 @@ export const schemaForm = (schema, given, labels) => {
     found?.querySelector("input, select, textarea")?.focus();
   };
   const clear = () => made.element.querySelectorAll(".wrong").forEach((each) => each.classList.remove("wrong"));
-  return { element: made.element, text: () => made.text() ?? "null", example: () => made.example?.(), mark, clear };
+  const reset = (kept) => {
+    for (const control of made.element.querySelectorAll("input, textarea"))
+      if (control !== kept && resets.has(control)) control.value = resets.get(control)();
+  };
+  return { element: made.element, text: (missing) => made.text(missing) ?? "null", example: () => made.example?.(), reset, mark, clear };
 };
