@@ -9,9 +9,11 @@
 //! - [`record_stored`] and [`check_stored`] cover a node with an object store, and proof files.
 //! - [`record_sealed`] and [`SealedNode`] cover sealed tasks, claims and the Poseidon transcript.
 //! - [`Caller::record_applied`] and [`Caller::apply`] cover the file of `aureole apply`, and spare circuits.
+//! - [`record_ballot`] and [`check_ballot`] cover a vote's files.
 //! - [`lost()`] is the one comparison: everything in the old document is still in the new one.
 
 mod applied;
+mod ballot;
 mod components;
 mod ethereum;
 mod facts;
@@ -27,6 +29,7 @@ mod sealed;
 mod stored;
 mod story;
 
+pub use ballot::{check_ballot, record_ballot};
 pub use components::{check_components, record_components};
 pub use ethereum::import as import_ceremony;
 pub use facts::Caller;

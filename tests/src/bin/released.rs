@@ -11,7 +11,7 @@ use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout};
 use aureole_tests::released::{
     Caller, LocalPaths, ReleasedData, WEBHOOKS, import_ceremony, of_node, of_program, of_sources,
-    record_components, record_sealed, record_stored,
+    record_ballot, record_components, record_sealed, record_stored,
 };
 use aureole_tests::{KEY, Node, Options, binary, params_dir};
 
@@ -33,7 +33,8 @@ async fn main() -> anyhow::Result<()> {
     for name in arguments {
         let file = out.join(format!("{name}.tar.xz"));
         match name.as_str() {
-            "components" => components(&file).await?,
+            "components" => local(&file, record_components).await?,
+            "ballot" => local(&file, record_ballot).await?,
             "store" => stored(&file).await?,
             "sealed" => sealed(&file).await?,
             "node" => {
@@ -43,10 +44,16 @@ async fn main() -> anyhow::Result<()> {
                 })
                 .await?
             }
-            "applied" => node(&file, async |admin, kept, _| admin.record_applied(kept)).await?,
+            "applied" => {
+                node(&file, async |admin, kept, _| {
+                    admin.record_applied(kept)?;
+                    admin.record_retired(kept).await
+                })
+                .await?
+            }
             "cluster" => cluster(&file).await?,
             _ => bail!(
-                "unknown archive `{name}`: give components, store, sealed, node, applied or cluster"
+                "unknown archive `{name}`: give components, ballot, store, sealed, node, applied or cluster"
             ),
         }
     }
@@ -54,18 +61,21 @@ async fn main() -> anyhow::Result<()> {
     interfaces.extend(of_program(&binary()?)?);
     interfaces.extend(of_node().await?);
     for (name, interface) in interfaces {
-        fs::write(
-            out.join(format!("interfaces/{name}.json")),
-            format!("{interface:#}\n"),
-        )?;
+        // Half the indentation saves a sixth of the bytes.
+        let mut text = String::new();
+        for line in format!("{interface:#}").lines() {
+            let indentation = line.len() - line.trim_start().len();
+            text.extend(line.chars().skip(indentation / 2).chain(['\n']));
+        }
+        fs::write(out.join(format!("interfaces/{name}.json")), text)?;
     }
     Ok(())
 }
 
-/// Writes components, and what the program makes of them without a node.
-async fn components(out: &Path) -> anyhow::Result<()> {
+/// Writes what the program makes without a node.
+async fn local(out: &Path, record: fn(&Path) -> anyhow::Result<()>) -> anyhow::Result<()> {
     let kept = ReleasedData::new().await?;
-    record_components(kept.path())?;
+    record(kept.path())?;
     kept.pack(out)
 }
 

@@ -14,8 +14,8 @@ use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout, Recorded};
 use aureole_tests::linear::History;
 use aureole_tests::released::{
-    Caller, LocalPaths, RECEIVER, ReleasedData, SealedNode, TENANT, check_components, check_stored,
-    lost, releases,
+    Caller, LocalPaths, RECEIVER, ReleasedData, SealedNode, TENANT, check_ballot, check_components,
+    check_stored, lost, releases,
 };
 use aureole_tests::{
     Native, Node, Options, PATIENCE, Receiver, cli, eventually, params_dir, preimage_input,
@@ -44,6 +44,31 @@ release!(of_0672a703: a_node_opens, a_cluster_opens, digests_bundles_and_contrac
 release!(of_9baaa238: a_node_opens, a_cluster_opens, digests_bundles_and_contracts_stay, objects_bills_and_proof_files_open);
 release!(of_f00ce4e5: sealed_tasks_and_claims_open_and_midnight_gets_a_proof);
 release!(of_108a77f7: a_node_opens_and_its_file_of_apply_still_applies);
+release!(of_8a44db60: a_node_opens_and_a_tenant_gets_its_proof_back, a_vote_goes_on);
+
+async fn a_vote_goes_on(release: &Path) -> anyhow::Result<()> {
+    let kept = ReleasedData::open(&release.join("ballot.tar.xz")).await?;
+    check_ballot(kept.path())
+}
+
+/// The release hid the circuit from that tenant when the plugin was retired.
+async fn a_node_opens_and_a_tenant_gets_its_proof_back(release: &Path) -> anyhow::Result<()> {
+    let kept = ReleasedData::open(&release.join("applied.tar.xz")).await?;
+    let node = reapplied(&kept).await?;
+    let retired: BTreeMap<String, String> = serde_json::from_value(kept.document("retired.json")?)?;
+    let customer = Caller {
+        url: node.url().to_owned(),
+        key: retired["key"].clone(),
+    };
+    let file = customer.document(&format!("tasks/{}/bundle", retired["task"]))?;
+    let path = format!("circuits/{}/key", retired["circuit"]);
+    let key = eventually("the new level", || async {
+        Ok(customer.document(&path).ok())
+    })
+    .await?;
+    assert_eq!(key["key_digest"], file["key_digest"]);
+    Ok(())
+}
 
 async fn sealed_tasks_and_claims_open_and_midnight_gets_a_proof(
     release: &Path,
@@ -70,7 +95,12 @@ async fn a_node_opens(release: &Path) -> anyhow::Result<()> {
 
 async fn a_node_opens_and_its_file_of_apply_still_applies(release: &Path) -> anyhow::Result<()> {
     let kept = ReleasedData::open(&release.join("applied.tar.xz")).await?;
-    let (upgraded, new) = (reopened(&kept).await?, Node::start()?);
+    reapplied(&kept).await.map(drop)
+}
+
+/// As [`reopened`], and checks that the file of `apply` gives the same keys and finds its circuits.
+async fn reapplied(kept: &ReleasedData) -> anyhow::Result<Node> {
+    let (upgraded, new) = (reopened(kept).await?, Node::start()?);
     let old_key = fs::read_to_string(kept.path().join("apply.key"))?;
     let apply = |node: &Node, key: &str| {
         Caller {
@@ -92,7 +122,7 @@ async fn a_node_opens_and_its_file_of_apply_still_applies(release: &Path) -> any
         !again.contains("prepare"),
         "a declared circuit was lost: {again}"
     );
-    Ok(())
+    Ok(upgraded)
 }
 
 /// Starts this build on a released node's data, and checks that all of it is there.
