@@ -15,6 +15,7 @@
 //! ```
 
 mod authority;
+mod connector;
 mod explain;
 mod files;
 mod guard;
@@ -25,6 +26,7 @@ mod token;
 mod transport;
 
 pub use authority::{Authority, AuthorityError};
+pub use connector::{lazy_channel, resolve};
 pub use explain::explain;
 pub use files::FileError;
 pub use guard::Guard;

@@ -9,10 +9,7 @@ use aureole_coordinator::{Dial, DialError};
 use aureole_gateway::limits;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Server, ServerTlsConfig};
 
-use super::{COORDINATOR_NAME, Guard, Identity, Role, Token};
-
-/// Short, so that the caller can try another member soon and return to this one later.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+use super::{COORDINATOR_NAME, Guard, Identity, Role, Token, lazy_channel, resolve};
 
 /// The ping interval and timeout of an idle connection. A peer that is cut off is noticed within
 /// their sum, long before TCP would notice.
@@ -168,13 +165,20 @@ impl Transport {
     }
 }
 
+#[async_trait::async_trait]
 impl Dial for Transport {
     fn channel(&self, address: &str) -> Result<Channel, DialError> {
         let endpoint = self.endpoint(address).map_err(|error| DialError {
             address: address.to_owned(),
             reason: error.to_string(),
         })?;
-        Ok(endpoint.connect_lazy())
+        Ok(lazy_channel(&endpoint))
+    }
+
+    async fn resolve(&self, address: &str) {
+        if let Ok(endpoint) = self.endpoint(address) {
+            resolve(&endpoint).await;
+        }
     }
 }
 
@@ -199,8 +203,6 @@ pub(crate) fn endpoint(scheme: &str, address: &str) -> Result<Endpoint, Transpor
     }
     Ok(Endpoint::from_shared(format!("{scheme}://{address}"))
         .map_err(|_| bad(address))?
-        .connect_timeout(CONNECT_TIMEOUT)
-        .tcp_nodelay(true)
         .http2_keep_alive_interval(KEEPALIVE)
         .keep_alive_timeout(KEEPALIVE_TIMEOUT)
         .keep_alive_while_idle(true))

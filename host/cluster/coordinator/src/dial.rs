@@ -19,12 +19,16 @@ pub struct DialError {
 ///
 /// The channel must be lazy: it connects when the first request is sent, and again after it was
 /// lost. It must not wait longer than about a second for a connection. Called on a runtime.
+#[async_trait::async_trait]
 pub trait Dial: Send + Sync + fmt::Debug + 'static {
     /// Returns a new channel to host:port.
     ///
     /// # Errors
     /// The address is malformed.
     fn channel(&self, address: &str) -> Result<Channel, DialError>;
+
+    /// Waits until the host's IP address is known, so that the next call's timeout includes no look-up.
+    async fn resolve(&self, _address: &str) {}
 }
 
 /// Refuses every connection. For a group of one.

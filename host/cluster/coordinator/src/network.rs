@@ -211,6 +211,11 @@ impl Network {
         }
     }
 
+    /// Waits until the host's IP address is known.
+    pub(crate) async fn resolve(&self, address: &str) {
+        self.dial.resolve(address).await;
+    }
+
     /// Asks the process at an address for its identity.
     pub(crate) async fn hello(&self, address: &str) -> Result<v1::HelloReply, PeerError> {
         // Use a separate channel, because the address may not belong to a member yet.

@@ -21,7 +21,7 @@ use tonic::{Code, Request, Response, Status};
 use crate::config::{Config, NodeRole};
 use crate::tls::{
     Authority, AuthorityError, FileError, Identity, IdentityError, KeyRequest, Role, Token,
-    TokenError, TransportError, enrolment_endpoint, explain,
+    TokenError, TransportError, enrolment_endpoint, explain, lazy_channel, resolve,
 };
 
 /// A token, a name and a request are 2 KiB together.
@@ -178,9 +178,9 @@ pub async fn enrol(config: &Config, address: &str, token: &Token) -> Result<bool
         name: name.clone(),
         request: request.der().to_vec(),
     };
-    let channel = enrolment_endpoint(address, token)?
-        .timeout(SIGN_TIMEOUT)
-        .connect_lazy();
+    let endpoint = enrolment_endpoint(address, token)?.timeout(SIGN_TIMEOUT);
+    resolve(&endpoint).await;
+    let channel = lazy_channel(&endpoint);
     let reply = EnrolClient::new(channel).sign(sign).await;
     let reply = reply.map_err(|status| EnrolError::Refused {
         address: address.to_owned(),

@@ -38,7 +38,9 @@ use crate::memory;
 use crate::metrics::{self, Sources};
 use crate::rates::SharedLimiter;
 use crate::relay::{AuthCache, Local, Relay};
-use crate::tls::{AuthorityError, Identity, IdentityError, Role, Transport, TransportError};
+use crate::tls::{
+    AuthorityError, Identity, IdentityError, Role, Transport, TransportError, resolve,
+};
 
 /// How long a cluster's start waits for the first-party plugins. Two slow cores prepare them in a third of it.
 const FIRST_PARTY_WAIT: Duration = Duration::from_secs(60);
@@ -172,6 +174,7 @@ impl Node {
         };
         let mut sources = Sources::new(meters.clone(), config.role_names());
         let transport = transport(&config)?.confined_to(&config.cluster.routes);
+        resolve_coordinators(&config, &transport);
         sources.certificate_ends = transport.certificate_ends();
         let stop = CancellationToken::new();
         let cache = config.cache.open()?;
@@ -392,6 +395,19 @@ fn transport(config: &Config) -> Result<Transport, StartError> {
     };
     let identity = Identity::load(&config.tls_dir(), role)?;
     Ok(Transport::Tls(Arc::new(identity)))
+}
+
+/// Looks up all coordinators in the background, so that a change of leader finds their addresses known.
+fn resolve_coordinators(config: &Config, transport: &Transport) {
+    let cluster = &config.cluster;
+    let addresses = cluster
+        .members
+        .values()
+        .chain(&cluster.coordinators)
+        .chain(&cluster.advertise);
+    for endpoint in addresses.filter_map(|address| transport.endpoint(address).ok()) {
+        tokio::spawn(async move { resolve(&endpoint).await });
+    }
 }
 
 /// The gateway's relay, with or without a coordinator in the same process.

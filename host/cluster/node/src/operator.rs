@@ -19,7 +19,9 @@ use tonic::transport::Channel;
 use tonic::{Code, Response, Status};
 
 use crate::config::{Config, ConfigError};
-use crate::tls::{Identity, IdentityError, Role, Transport, TransportError, explain};
+use crate::tls::{
+    Identity, IdentityError, Role, Transport, TransportError, explain, lazy_channel, resolve,
+};
 
 /// Timeout for the first answer of a coordinator. A handshake takes a second while provers use
 /// every core.
@@ -197,7 +199,7 @@ impl Operator {
     /// # Errors
     /// [`OperatorError::Transport`].
     pub fn new(address: &str, transport: &Transport) -> Result<Self, OperatorError> {
-        let channel = transport.endpoint(address)?.connect_lazy();
+        let channel = lazy_channel(&transport.endpoint(address)?);
         Ok(Self {
             address: address.to_owned(),
             members: MembersClient::new(channel.clone()),
@@ -215,6 +217,7 @@ impl Operator {
         let (mut failures, mut leaderless) = (Vec::new(), Vec::new());
         for address in addresses {
             let operator = Self::new(address, transport)?;
+            resolve(&transport.endpoint(address)?).await;
             match operator.ping().await {
                 Ok(status) if status.leader.is_some() => return Ok(operator),
                 Ok(status) => leaderless.push((status.members.is_empty(), operator)),

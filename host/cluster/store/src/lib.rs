@@ -23,6 +23,7 @@ mod depot;
 mod durable;
 mod filter;
 mod limits;
+mod names;
 mod pull;
 mod secret;
 mod tiles;
@@ -50,6 +51,7 @@ pub use limits::{
     ARCHIVE_PAGE_MAX, BLOB_BYTES_MAX, PART_BYTES, S3_REQUESTS_AT_ONCE, SEALED_OVERHEAD_BYTES,
     SMALL_BLOB_BYTES_MAX, transfer_time,
 };
+pub use names::HostName;
 pub use pull::{Holder, HolderError, Part, pull, pull_to_disk};
 pub use secret::Secret;
 pub use tiles::{Backfill, TileFolder, TileLog, TileLogError, Upkeep};

@@ -57,6 +57,10 @@ pub(crate) const POSTGRES_CONNECTIONS: u32 = 4;
 /// after 8 s.
 pub(crate) const POSTGRES_PATIENCE: std::time::Duration = std::time::Duration::from_secs(4);
 
+/// How long a new connection may take: enough for a look-up that passes two dead name servers. No caller waits that long.
+pub(crate) const POSTGRES_CONNECT_PATIENCE: std::time::Duration =
+    std::time::Duration::from_secs(12);
+
 /// Statements by which the server is judged: half of them failed, and it is left alone.
 pub(crate) const POSTGRES_BREAKER_CALLS: usize = 4;
 
@@ -138,9 +142,17 @@ pub(crate) const S3_SLOW_PATIENCE: std::time::Duration = std::time::Duration::fr
 /// The timeout of a whole download: the largest blob on the slowest link.
 pub(crate) const S3_TRANSFER_TIMEOUT: &str = "40m";
 
-/// DNS lookups of an object store at a time. A lookup that hangs blocks a thread, and the process has
-/// 512 for these and for its disk.
-pub(crate) const S3_LOOKUPS_AT_ONCE: usize = 16;
+/// Host names whose addresses are remembered: many times the members of a cluster.
+pub(crate) const NAMES_MAX: usize = 256;
+
+/// How long a new connection waits for a name's current address. A healthy name server needs less.
+pub(crate) const LOOKUP_QUICK: std::time::Duration = std::time::Duration::from_millis(50);
+
+/// A look-up that takes this long has waited for a resolver's shortest timeout.
+pub(crate) const LOOKUP_SLOW: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// How long health shows a slow look-up. Only a new connection makes the next one.
+pub(crate) const LOOKUP_SLOW_SHOWN: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// Retries of a request: enough for a closed connection or a single 503. Callers retry too.
 pub(crate) const S3_RETRIES: usize = 2;

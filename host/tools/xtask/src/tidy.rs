@@ -171,7 +171,10 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/cluster/telemetry", &[]),
     ("host/cluster/oidc", &[]),
     ("host/cluster/webhooks", &["ledger"]),
-    ("host/cluster/authority", &["coordinator", "gateway"]),
+    (
+        "host/cluster/authority",
+        &["coordinator", "gateway", "store"],
+    ),
     (
         "host/cluster/desk",
         &[

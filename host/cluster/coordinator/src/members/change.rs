@@ -69,6 +69,7 @@ impl Group {
             me.address = address.to_owned();
             return Ok(me);
         }
+        self.network.resolve(address).await;
         let hello = self.network.hello(address).await;
         let hello = hello.map_err(|error| MemberError::unreachable(id, address, &error))?;
         if hello.member != id {

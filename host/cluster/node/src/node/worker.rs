@@ -19,7 +19,7 @@ use crate::config::Config;
 use crate::desk::check::Checker;
 use crate::link::Link;
 use crate::metrics::WorkerSource;
-use crate::tls::{Transport, write_public};
+use crate::tls::{Transport, lazy_channel, write_public};
 
 /// Placeholder address of the coordinator in this process, which is reached in memory.
 const IN_PROCESS: &str = "coordinator.internal:0";
@@ -43,7 +43,7 @@ impl Connect for Connector {
                 address: address.to_owned(),
                 reason: error.to_string(),
             })?;
-        Ok(endpoint.connect_lazy())
+        Ok(lazy_channel(&endpoint))
     }
 }
 

@@ -16,7 +16,7 @@ use tonic::transport::Channel;
 use tonic::{Response, Status};
 
 use super::RelayError;
-use crate::tls::{Transport, explain};
+use crate::tls::{Transport, explain, lazy_channel};
 
 /// Largest message: a task with its proof, or a call with an input of 8 MiB in which every byte may
 /// be escaped.
@@ -206,11 +206,10 @@ impl Remote {
         if desks.len() >= 2 * COORDINATORS_MAX {
             desks.clear();
         }
-        let channel = endpoint
+        let endpoint = endpoint
             .http2_keep_alive_interval(KEEPALIVE)
-            .keep_alive_timeout(KEEPALIVE_TIMEOUT)
-            .connect_lazy();
-        let desk = DeskClient::new(channel)
+            .keep_alive_timeout(KEEPALIVE_TIMEOUT);
+        let desk = DeskClient::new(lazy_channel(&endpoint))
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
         desks.insert(address.to_owned(), desk.clone());

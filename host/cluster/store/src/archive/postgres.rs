@@ -32,7 +32,8 @@ use super::{
     Cursor, DigestPage, Expiry, Page, PostgresConfig, TaskFilter, schema,
 };
 use crate::limits::{
-    POSTGRES_BREAKER_CALLS, POSTGRES_BREAKER_WAIT, POSTGRES_CONNECTIONS, POSTGRES_PATIENCE,
+    POSTGRES_BREAKER_CALLS, POSTGRES_BREAKER_WAIT, POSTGRES_CONNECT_PATIENCE, POSTGRES_CONNECTIONS,
+    POSTGRES_PATIENCE,
 };
 
 /// How every transaction begins.
@@ -88,9 +89,15 @@ impl PostgresArchive {
     fn lazy(config: &PostgresConfig) -> Result<Self, ArchiveError> {
         let pool = PgPoolOptions::new()
             .max_connections(POSTGRES_CONNECTIONS)
-            .acquire_timeout(POSTGRES_PATIENCE)
+            .acquire_timeout(POSTGRES_CONNECT_PATIENCE)
             // A connection may have died since; asking costs a round trip and saves an error.
-            .test_before_acquire(true)
+            .test_before_acquire(false)
+            .before_acquire(|connection, _| {
+                Box::pin(async move {
+                    let answer = timeout(POSTGRES_PATIENCE, connection.ping()).await;
+                    answer.map_err(std::io::Error::from)?.map(|()| true)
+                })
+            })
             // The pool also tests returned connections, and waits as long as TCP does: a quarter of
             // an hour if the server has lost power. Meanwhile the connection's slot is blocked.
             .after_release(|connection, _| {

@@ -28,7 +28,7 @@ use super::address::Address;
 use super::credentials::RotatingKey;
 use super::health::Requests;
 use super::objects::{Body, Object, Objects, S3Config};
-use super::resolver::LimitedResolver;
+use super::resolver::CachingResolver;
 use crate::depot::BlobFile;
 use crate::limits::{
     ADDRESS_VALID_FOR, S3_ERROR_CHARS_MAX, S3_PART_BYTES, S3_PARTS_AT_ONCE, S3_PATIENCE,
@@ -258,7 +258,7 @@ impl Objects for S3 {
 /// The HTTP client's settings with our resolver. They replace those of `from_env`, so the `AWS_*`
 /// variables are read again.
 fn client_options() -> ClientOptions {
-    let mut options = ClientOptions::new().with_dns_resolver(Arc::new(LimitedResolver));
+    let mut options = ClientOptions::new().with_dns_resolver(Arc::new(CachingResolver));
     for (name, value) in std::env::vars_os() {
         if let (Some(name), Some(value)) = (name.to_str(), value.to_str())
             && name.starts_with("AWS_")
