@@ -10,6 +10,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use aureole_ledger::{Ceiling, Millis, Reading, TenantId};
 use aureole_telemetry::LeaderMeters;
 
+use crate::speed::Speeds;
 use crate::timeouts::Timeouts;
 
 /// The configuration of a coordinator.
@@ -43,6 +44,8 @@ pub struct Config {
     pub hang_timeout: Duration,
     /// Set by the process while its disk hangs. Default: never set.
     pub disk_hangs: Arc<AtomicBool>,
+    /// The process may add the times of its other disks here. Default: only the log's disk is timed.
+    pub speeds: Speeds,
     /// The limits of each proof, for the tenants that have any. Default: none.
     pub ceilings: BTreeMap<TenantId, Ceiling>,
     /// The planner's longest sleep. It affects only deadlines, because commands and workers wake
@@ -113,6 +116,7 @@ impl Config {
             losses_max: aureole_ledger::limits::LOSSES_DEFAULT,
             hang_timeout: crate::limits::HANG_TIMEOUT,
             disk_hangs: Arc::default(),
+            speeds: Speeds::default(),
             ceilings: BTreeMap::new(),
             tick: Duration::from_millis(500),
             snapshot_every: crate::limits::SNAPSHOT_EVERY,

@@ -29,7 +29,7 @@ use crate::dial::Dial;
 use crate::events::Event;
 use crate::fallbacks::Fallbacks;
 use crate::fitness::hand_over_when_unfit;
-use crate::group::{LeaderWatch, MayBeStale};
+use crate::group::{LeaderWatch, MayBeStale, hand_over_when_slow};
 use crate::hub::{Hub, WorkerStatus};
 use crate::inner::Inner;
 use crate::limits::{MESSAGE_BYTES_MAX, START_PATIENCE};
@@ -113,6 +113,9 @@ impl Coordinator {
         let clock = Arc::clone(&group.clock);
         if config.simulation.is_none() {
             let (group, limit) = (Arc::clone(&group), config.hang_timeout);
+            runtime
+                .handle()
+                .spawn(hand_over_when_slow(Arc::clone(&group)));
             let handing_over = hand_over_when_unfit(group, Handle::current(), limit);
             runtime.handle().spawn(handing_over);
         }

@@ -14,8 +14,8 @@ use tokio::time::{Instant, sleep};
 
 use crate::blobs::{StorageFault, UpkeepWatch};
 use crate::group::Group;
-use crate::limits::{FITNESS_EVERY, TRANSFER_PATIENCE};
-use crate::members::{Origin, Verb};
+use crate::limits::FITNESS_EVERY;
+use crate::speed::Speeds;
 use crate::verify::{SharedVerifier, VerifyError};
 
 /// A member adds this header to its answer to `Hello` while it could not work as the leader.
@@ -39,6 +39,7 @@ pub(crate) struct MemberHealth {
     /// Since when no verifier can be started.
     verifier_down: Mutex<Option<Instant>>,
     pub(crate) upkeep: UpkeepWatch,
+    pub(crate) speeds: Speeds,
 }
 
 impl fmt::Display for HealthFault {
@@ -55,9 +56,10 @@ impl fmt::Display for HealthFault {
 // === impl MemberHealth ===
 
 impl MemberHealth {
-    pub(crate) fn new(disk_hangs: Arc<AtomicBool>) -> Self {
+    pub(crate) fn new(disk_hangs: Arc<AtomicBool>, speeds: Speeds) -> Self {
         Self {
             disk_hangs,
+            speeds,
             ..Self::default()
         }
     }
@@ -157,13 +159,7 @@ pub(crate) async fn hand_over_when_unfit(group: Arc<Group>, serving: Handle, lim
             && group.leads()
             && let Some(id) = group.fit_heir().await
         {
-            tracing::warn!(heir = id, "handing leadership to another member: {unfit}");
-            let (transfer, itself) = (Verb::Transfer { id }, Origin::default());
-            if let (Err(error), _) = group.carry_out(transfer, &itself).await {
-                tracing::warn!(%error, heir = id, "the change of leader is not confirmed");
-                // Each try holds up the proposals.
-                sleep(TRANSFER_PATIENCE).await;
-            }
+            group.hand_over(id, &unfit.to_string()).await;
         }
     }
 }

@@ -42,6 +42,7 @@ mod refusals;
 mod rng;
 mod runtime;
 mod snapshot;
+mod speed;
 mod stalls;
 mod start;
 mod timeouts;
@@ -61,6 +62,7 @@ pub use members::{ClusterStatus, MemberError, MemberStatus, MembersService, Requ
 pub use network::RaftService;
 pub use proposer::ProposeError;
 pub use snapshot::SnapshotError;
+pub use speed::{SlowPart, Speeds, TimedPart};
 pub use start::StartError;
 pub use verify::{
     CircuitKey, Claim, InputKeys, KeyError, SharedVerifier, Verdict, Verifier, VerifyError,

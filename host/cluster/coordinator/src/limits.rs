@@ -298,3 +298,37 @@ pub(crate) const STALL_HANGS: u32 = 3;
 /// Hang timeouts without progress after which an attempt loses its lease, because its task can have no second one. That
 /// is three minutes by default: longer than a worker retries an upload.
 pub(crate) const STALL_HANGS_WITHOUT_SECOND: u32 = 9;
+
+/// A sync or a round trip is slow from this time on. A machine that is only busy stays below it.
+pub(crate) const SLOW_STEP: Duration = Duration::from_millis(200);
+
+/// The same for a write and a read at the object store. S3 needs a fifth of it.
+pub(crate) const SLOW_STORE: Duration = Duration::from_secs(1);
+
+/// A part counts as slow if it was slow in so many seconds of `SLOW_WINDOW`. One short stall is not enough.
+pub(crate) const SLOW_SECONDS: usize = 3;
+
+/// The same for a link. A round trip also waits for two machines' processors, so it varies more.
+pub(crate) const SLOW_LINK_SECONDS: usize = 6;
+
+/// Long enough for bursts that come every ten seconds.
+pub(crate) const SLOW_WINDOW: Duration = Duration::from_secs(30);
+
+/// How long slowness counts against an heir: longer than against the leader, by two tests of an idle disk.
+pub(crate) const HEIR_WINDOW: Duration = Duration::from_secs(40);
+
+/// How long a member's report of its speed counts. One comes every second.
+pub(crate) const REPORT_VALID: Duration = Duration::from_secs(5);
+
+/// How many times slower than its heir a leader must be. Equal machines differ by less.
+pub(crate) const SLOWER_FACTOR: u32 = 2;
+
+/// What a hand-over must save each submission beyond that factor: about what the hand-over costs once.
+pub(crate) const HAND_OVER_GAIN: Duration = Duration::from_millis(500);
+
+/// The same for a member that has handed over within `HAND_OVER_MEMORY`. If the leader's own load makes each member
+/// slow, leadership would otherwise go round and round. Beyond this time submissions begin to fail.
+pub(crate) const HAND_OVER_AGAIN_GAIN: Duration = Duration::from_secs(3);
+
+/// See [`HAND_OVER_AGAIN_GAIN`].
+pub(crate) const HAND_OVER_MEMORY: Duration = Duration::from_secs(300);

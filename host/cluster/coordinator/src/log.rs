@@ -53,12 +53,15 @@ use crate::identity::Identity;
 use crate::limits::FOLDER_PATIENCE;
 use crate::raft::{Entry, LogId, StorageError, Types, Vote};
 use crate::runtime::{prefer, prompt};
+use crate::speed::{Speeds, TimedPart};
 
 /// The Raft log. Cheap to clone; it is closed when the last clone is dropped.
 #[derive(Clone)]
 pub(crate) struct LogStore {
     shared: Shared,
     jobs: mpsc::Sender<Job>,
+    /// Gets the time of each write.
+    pub(crate) speeds: Speeds,
 }
 
 impl Debug for LogStore {
@@ -128,7 +131,11 @@ impl LogStore {
             drop(held);
         };
         thread.spawn(run).map_err(folder)?;
-        Ok(Self { shared, jobs })
+        Ok(Self {
+            shared,
+            jobs,
+            speeds: Speeds::default(),
+        })
     }
 
     /// Returns a handle to the newest entry's position. It does not keep the log open.
@@ -193,6 +200,7 @@ impl LogStore {
         })?;
         let written = prompt(written).await;
         note(Some(tokio::time::Instant::now()));
+        self.speeds.record(TimedPart::Disk, began.elapsed());
         written.map_err(|_| LogError::Stopped)?
     }
 

@@ -50,10 +50,14 @@ use crate::limits::{
 use crate::log::{LogTail, WriteTime};
 use crate::raft::{LogId, Member, Types, Vote};
 use crate::snapshot::{SnapshotError, SnapshotFile};
+use crate::speed::SpeedReport;
 use crate::timeouts::Timeouts;
 
 /// The header of an answer to `Hello` that has the position of the member's newest entry.
 const NEWEST_HEADER: &str = "aureole-newest-bin";
+
+/// The header of that answer that has the member's speed. Releases up to 0.1.2 do not send it.
+const SPEED_HEADER: &str = "aureole-speed-bin";
 
 /// Why a member gave no answer.
 #[derive(Debug, Error)]
@@ -326,7 +330,8 @@ impl Peer {
 
     /// Asks the member for its identity, and whether it hears a leader.
     pub(crate) async fn hello(&self) -> Result<v1::HelloReply, PeerError> {
-        Ok(self.greet(None).await?.into_inner())
+        let patience = self.network.timeouts.candidacy_answer();
+        Ok(self.greet(None, patience).await?.into_inner())
     }
 
     /// As [`Self::hello`], with the position of the member's newest entry. Releases up to 0.1.1 do not send it.
@@ -334,30 +339,33 @@ impl Peer {
         &self,
         caller: v1::KnownMember,
     ) -> Result<(v1::HelloReply, Option<LogId>), PeerError> {
-        let answer = self.greet(Some(caller)).await?;
-        let newest = answer.metadata().get_bin(NEWEST_HEADER);
-        let newest = newest.and_then(|value| decode(&value.to_bytes().ok()?).ok());
+        let patience = self.network.timeouts.candidacy_answer();
+        let answer = self.greet(Some(caller), patience).await?;
+        let newest = header(&answer, NEWEST_HEADER);
         Ok((answer.into_inner(), newest))
     }
 
-    /// Returns whether the member answers, and could work as the leader.
-    pub(crate) async fn is_fit(&self) -> bool {
-        let answer = self.greet(None).await;
-        answer.is_ok_and(|answer| !answer.metadata().contains_key(crate::fitness::UNFIT_HEADER))
+    /// Returns whether the member could work as the leader, and how fast it is.
+    pub(crate) async fn fitness(
+        &self,
+        patience: Duration,
+    ) -> Result<(bool, Option<SpeedReport>), PeerError> {
+        let answer = self.greet(None, patience).await?;
+        let is_fit = !answer.metadata().contains_key(crate::fitness::UNFIT_HEADER);
+        Ok((is_fit, header(&answer, SPEED_HEADER)))
     }
 
     async fn greet(
         &self,
         caller: Option<v1::KnownMember>,
+        patience: Duration,
     ) -> Result<tonic::Response<v1::HelloReply>, PeerError> {
         let request = v1::HelloRequest {
             cluster: self.network.identity.cluster.clone(),
             caller,
         };
         let send = |mut client: RaftClient<Channel>| async move { client.hello(request).await };
-        let answer = self
-            .within(self.network.timeouts.candidacy_answer(), send)
-            .await?;
+        let answer = self.within(patience, send).await?;
         let answer = answer.map_err(|status| self.refused(&status))?;
         let hello = answer.get_ref();
         if (hello.member, hello.incarnation) != (self.target, self.member.incarnation) {
@@ -495,6 +503,10 @@ impl RaftNetwork<Types> for Peer {
     fn backoff(&self) -> Backoff {
         Backoff::new(std::iter::repeat(BACKOFF))
     }
+}
+
+fn header<T: DeserializeOwned>(answer: &tonic::Response<v1::HelloReply>, name: &str) -> Option<T> {
+    decode(&answer.metadata().get_bin(name)?.to_bytes().ok()?).ok()
 }
 
 fn sized(channel: Channel) -> RaftClient<Channel> {

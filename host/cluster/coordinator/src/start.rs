@@ -115,7 +115,8 @@ fn joined(
     dial: Arc<dyn Dial>,
 ) -> BoxFuture<'static, Result<MemberParts, StartError>> {
     Box::pin(async move {
-        let (log, machine, snapshots, identity) = open(&config).await?;
+        let (mut log, machine, snapshots, identity) = open(&config).await?;
+        log.speeds = config.speeds.clone();
         let facts = Arc::clone(&machine.facts);
         let process = getrandom::u64().map_err(|error| failed(&error))?;
         let timeouts = config.timeouts();
@@ -151,7 +152,10 @@ fn joined(
             heard: watch::Sender::new(None),
             misses_leader,
             is_stalled,
-            fitness: Arc::new(MemberHealth::new(Arc::clone(&config.disk_hangs))),
+            fitness: Arc::new(MemberHealth::new(
+                Arc::clone(&config.disk_hangs),
+                config.speeds.clone(),
+            )),
             halt: Halt::new(),
             changing: Mutex::new(()),
             writing: Arc::new(RwLock::new(())),

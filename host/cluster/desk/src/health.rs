@@ -32,6 +32,8 @@ const BLOBS: &str = "blobs";
 const RECEIPTS: &str = "receipts";
 /// The coordinator can start a process that verifies proofs. Reported only when it fails.
 const VERIFIER: &str = "verifier";
+/// No coordinator has a slow disk, link, object store or name server. Reported only when it fails.
+const SPEED: &str = "speed";
 /// At least one worker takes tasks.
 pub const WORKERS: &str = "workers";
 /// This worker has joined a leader.
@@ -82,8 +84,9 @@ pub async fn of(
     let mut checks = vec![ledger(local.map(|(desk, _)| &desk.coordinator), heard)];
     let mut of_leader = heard.checks.clone();
     if let Some((desk, _)) = local {
-        of_leader
-            .retain(|check| ![DEPOT, BLOBS, RECEIPTS, VERIFIER].contains(&check.name.as_str()));
+        of_leader.retain(|check| {
+            ![DEPOT, BLOBS, RECEIPTS, VERIFIER, SPEED].contains(&check.name.as_str())
+        });
         checks.extend(of_disk(&desk.disk, &desk.upkeep, &desk.coordinator).await);
         // If the leader has no archive either, its check says so.
         if let Some(leaders) = of_leader.iter_mut().find(|it| it.name == ARCHIVE && it.ok)
@@ -177,6 +180,10 @@ pub async fn of_disk(
     if coordinator.lacks_verifier() {
         let detail = "cannot be started: see the coordinator's log";
         checks.push(check(VERIFIER, false, detail.to_owned()));
+    }
+    let slow = Vec::from_iter(coordinator.slow_parts().iter().map(ToString::to_string));
+    if !slow.is_empty() {
+        checks.push(check(SPEED, false, slow.join("; ")));
     }
     checks
 }

@@ -178,12 +178,24 @@ impl Node {
         sources.certificate_ends = transport.certificate_ends();
         let stop = CancellationToken::new();
         let cache = config.cache.open()?;
-        let disk_hangs = disk::watch(&config)?;
+        let speeds = aureole_coordinator::Speeds::default();
+        let disk_hangs = disk::watch(&config, speeds.clone())?;
         sources.disk_hangs = Arc::clone(&disk_hangs);
         let mut member = match config.is(NodeRole::Coordinator) {
             true => {
                 let cache = cache.clone();
-                Some(Member::start(&config, &transport, cache, &meters, &disk_hangs, &stop).await?)
+                Some(
+                    Member::start(
+                        &config,
+                        &transport,
+                        cache,
+                        &meters,
+                        &disk_hangs,
+                        speeds,
+                        &stop,
+                    )
+                    .await?,
+                )
             }
             false => None,
         };

@@ -1,8 +1,23 @@
 //! The faults of a member that its process reports in health checks.
 
 use super::Coordinator;
+use crate::speed::{SlowPart, Speeds};
 
 impl Coordinator {
+    /// Returns the slow parts of this member, and of the voters that answer it.
+    pub fn slow_parts(&self) -> Vec<SlowPart> {
+        let mut reports = self.speeds().others();
+        reports.insert(self.id(), self.speeds().report());
+        reports
+            .into_iter()
+            .flat_map(|(id, report)| report.slow_parts(id))
+            .collect()
+    }
+
+    pub(crate) fn speeds(&self) -> &Speeds {
+        &self.inner.group.fitness.speeds
+    }
+
     /// Says whether this member's disk hangs.
     pub fn disk_hangs(&self) -> bool {
         self.inner.group.fitness.disk_hangs()

@@ -8,15 +8,16 @@
 //! all committed entries.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use futures::future::join_all;
 use openraft::RaftMetrics;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
-use super::MemberError;
 use super::status::{lag, matched};
+use super::{MemberError, Origin, Verb};
 use crate::group::{Group, leader_of};
-use crate::limits::{HELLO_PATIENCE, TRANSFER_PATIENCE};
+use crate::limits::TRANSFER_PATIENCE;
 use crate::network::message::HandOver;
 use crate::raft::Member;
 
@@ -28,13 +29,46 @@ impl Group {
         self.heirs().pop()
     }
 
-    /// As [`Self::heir`], among the voters that answer that they could work as the leader.
+    /// As [`Self::heir`], among the voters that answer that they could work as the leader. A slow one comes last.
     pub(crate) async fn fit_heir(&self) -> Option<u64> {
-        let asked = self.heirs().into_iter().map(|id| async move {
-            let peer = self.network.peer(id, &self.member(id)?);
-            peer.is_fit().await.then_some(id)
-        });
-        join_all(asked).await.into_iter().flatten().next_back()
+        let fit = self.fit_heirs(self.timeouts.candidacy_answer()).await;
+        let reports = self.fitness.speeds.others();
+        fit.into_iter()
+            .max_by_key(|id| reports.get(id).is_none_or(|it| it.slow.is_empty()))
+    }
+
+    /// Returns those of [`Self::heirs`] that answer in time that they could work as the leader.
+    pub(crate) async fn fit_heirs(&self, patience: Duration) -> Vec<u64> {
+        let asked = self
+            .heirs()
+            .into_iter()
+            .map(|id| async move { self.ask_fitness(id, patience).await?.then_some(id) });
+        join_all(asked).await.into_iter().flatten().collect()
+    }
+
+    /// Asks a member whether it could work as the leader, and keeps the report of its speed.
+    pub(crate) async fn ask_fitness(&self, id: u64, patience: Duration) -> Option<bool> {
+        let peer = self.network.peer(id, &self.member(id)?);
+        let (is_fit, report) = peer.fitness(patience).await.ok()?;
+        if let Some(report) = report {
+            self.fitness.speeds.hear(id, report);
+        }
+        Some(is_fit)
+    }
+
+    /// Hands leadership over by this member's own decision.
+    pub(crate) async fn hand_over(&self, heir: u64, reason: &str) {
+        tracing::warn!(heir, "handing leadership to another member: {reason}");
+        // A member that has just been replaced must not pass this on to the new leader.
+        let itself = Origin {
+            forwarded: true,
+            ..Origin::default()
+        };
+        if let (Err(error), _) = self.carry_out(Verb::Transfer { id: heir }, &itself).await {
+            tracing::warn!(%error, heir, "the change of leader is not confirmed");
+            // Each try holds up the proposals.
+            sleep(TRANSFER_PATIENCE).await;
+        }
     }
 
     /// Returns the other voters if this member leads, the one with the most complete log last.
@@ -75,8 +109,9 @@ impl Group {
         let stopped = |fatal: openraft::error::Fatal<u64>| MemberError::Stopped {
             reason: fatal.to_string(),
         };
-        // The new vote is written to this member's disk, which may hang. The others can elect without it.
-        if let Ok(forgotten) = timeout(HELLO_PATIENCE, self.forget_lease(&hand_over)).await {
+        // The new vote is written to this member's disk, which may be slow. The others can elect without it.
+        if let Ok(forgotten) = timeout(self.timeouts.heartbeat, self.forget_lease(&hand_over)).await
+        {
             forgotten.map_err(stopped)?;
         }
         let asked = self.network.peer(successor, &member).elect(vote).await;

@@ -19,7 +19,7 @@ use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::message::{HandOver, MessageError, SnapshotHeader, decode, decode_append, encode};
-use super::{Answer, NEWEST_HEADER};
+use super::{Answer, NEWEST_HEADER, SPEED_HEADER};
 use crate::fitness::UNFIT_HEADER;
 use crate::group::Group;
 use crate::limits::{
@@ -343,6 +343,10 @@ impl RaftRpc for RaftService {
             let newest = encode(&newest).map_err(|error| Status::internal(error.to_string()))?;
             let newest = MetadataValue::from_bytes(&newest);
             reply.metadata_mut().insert_bin(NEWEST_HEADER, newest);
+        }
+        if let Ok(speed) = encode(&self.group.fitness.speeds.report()) {
+            let speed = MetadataValue::from_bytes(&speed);
+            reply.metadata_mut().insert_bin(SPEED_HEADER, speed);
         }
         if self.group.fitness.unfit().is_some() {
             reply.metadata_mut().insert(UNFIT_HEADER, 1.into());

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use aureole_coordinator::blobs::Upkeep;
-use aureole_coordinator::{ClusterStatus, DiskUse};
+use aureole_coordinator::{ClusterStatus, DiskUse, SlowPart};
 use aureole_ledger::{Backlog, Millis, TenantId, Usage};
 use aureole_store::{RequestCounts, Space};
 
@@ -26,6 +26,7 @@ pub(super) struct Facts {
 #[derive(Clone, Debug)]
 pub(super) struct MemberFacts {
     pub(super) standing: ClusterStatus,
+    pub(super) slow: Vec<SlowPart>,
     /// The difference between this machine's clock and the cluster's time.
     pub(super) clock_off_ms: Millis,
     pub(super) disk_use: DiskUse,

@@ -156,6 +156,7 @@ impl MemberSource {
         }
         MemberFacts {
             standing: self.coordinator.standing(),
+            slow: self.coordinator.slow_parts(),
             clock_off_ms: self.coordinator.now().abs_diff(wall_ms()),
             // If either of these two lookups fails, the health checks report it with the reason.
             disk_use: disk_use.unwrap_or_default(),

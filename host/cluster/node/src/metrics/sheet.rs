@@ -16,6 +16,7 @@ pub(super) fn of(facts: &Facts) -> Result<Sheet, MeterError> {
     if let Some(member) = &facts.member {
         raft(&mut sheet, member)?;
         clock(&mut sheet, member.clock_off_ms)?;
+        speed(&mut sheet, member)?;
         disk(&mut sheet, member)?;
         object_store(&mut sheet, member)?;
         if let Some(leader) = &member.leader {
@@ -71,6 +72,16 @@ fn process(sheet: &mut Sheet, facts: &Facts) -> SheetResult {
         &["check"],
         checks.map(|(name, ok)| (vec![name.clone()], flag(*ok))),
     )
+}
+
+fn speed(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {
+    let help = "How long a slow part of a coordinator takes. Absent while the part is fast.";
+    let slow = member.slow.iter().map(|slow| {
+        let labels = vec![slow.member.to_string(), slow.part.label().to_owned()];
+        (labels, slow.takes.as_secs_f64())
+    });
+    let name = "aureole_slow_part_seconds";
+    sheet.family(Gauge, (name, help), &["member", "part"], slow)
 }
 
 fn raft(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {

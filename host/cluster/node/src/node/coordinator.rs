@@ -13,7 +13,7 @@ use aureole_coordinator::blobs::{
 use aureole_coordinator::receipts::{
     CheckpointSigner, CopyCheck, LogMaintainer, LogMaintainerConfig, LogService,
 };
-use aureole_coordinator::{Coordinator, SystemClock};
+use aureole_coordinator::{Coordinator, Speeds, SystemClock};
 use aureole_receipts::SignerKey;
 use aureole_store::{ArchivePlace, Cache, Depot, DepotConfig, InputVault, SharedBlobs};
 use aureole_telemetry::Meters;
@@ -80,6 +80,7 @@ impl Member {
         cache: Option<Cache>,
         meters: &Meters,
         disk_hangs: &Arc<AtomicBool>,
+        speeds: Speeds,
         stop: &CancellationToken,
     ) -> Result<Self, StartError> {
         let listener = match config.cluster.listens()? {
@@ -112,6 +113,7 @@ impl Member {
         let mut member = member_config(config, transport)?;
         member.meters = meters.leader();
         member.disk_hangs = Arc::clone(disk_hangs);
+        member.speeds = speeds;
         member.settings = super::settings::shared(config, log_key.verifier(), &secret(config)?);
         let coordinator = Coordinator::start(
             member,

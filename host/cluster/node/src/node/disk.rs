@@ -13,9 +13,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, SyncSender};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use aureole_coordinator::Coordinator;
+use aureole_coordinator::{Coordinator, Speeds, TimedPart};
 use tonic::service::Interceptor;
 use tonic::{Request, Status};
 
@@ -37,7 +37,10 @@ const FOLDERS: [&str; 7] = [
 /// Writes in the time after which a disk hangs: one every five seconds by default.
 const WRITES: u32 = 4;
 
-/// That time is counted in so many steps, so that a pause of the whole process counts as one of them.
+/// The pause between two writes while any coordinator finds its disk slow.
+const DOUBT_PAUSE: Duration = Duration::from_millis(500);
+
+/// The time after which a disk hangs is counted in so many steps, so that a pause of the whole process counts as one of them.
 const STEPS: u32 = 20;
 
 /// A guard that also refuses calls while the coordinator's disk hangs. Each would hold a thread and its blob for as
@@ -56,7 +59,8 @@ impl Interceptor for DiskGuard {
 }
 
 /// Starts to watch the disks. The flag is set while one of them hangs. The watch ends when the flag is dropped.
-pub(super) fn watch(config: &Config) -> Result<Arc<AtomicBool>, StartError> {
+/// `speeds` gets the time of each write.
+pub(super) fn watch(config: &Config, speeds: Speeds) -> Result<Arc<AtomicBool>, StartError> {
     let hangs = Arc::default();
     // A gateway stores nothing.
     if !config.is(NodeRole::Coordinator) && !config.is(NodeRole::Worker) {
@@ -69,7 +73,7 @@ pub(super) fn watch(config: &Config) -> Result<Arc<AtomicBool>, StartError> {
     let (wrote, writes) = mpsc::sync_channel(0);
     let named = |name: &str| thread::Builder::new().name(name.to_owned());
     named("disk-write")
-        .spawn(move || keep_writing(&folders, limit / WRITES, &wrote))
+        .spawn(move || keep_writing(&folders, limit / WRITES, &speeds, &wrote))
         .and_then(|_| named("disk-watch").spawn(move || count(&writes, limit, &flag)))
         .map_err(StartError::Thread)?;
     Ok(hangs)
@@ -101,10 +105,16 @@ fn count(writes: &Receiver<()>, limit: Duration, hangs: &Arc<AtomicBool>) {
     }
 }
 
-fn keep_writing(folders: &[PathBuf], pause: Duration, wrote: &SyncSender<()>) {
+fn keep_writing(folders: &[PathBuf], pause: Duration, speeds: &Speeds, wrote: &SyncSender<()>) {
     let mut files = BTreeMap::new();
     loop {
-        thread::sleep(pause);
+        let due = Instant::now() + pause;
+        loop {
+            thread::sleep(DOUBT_PAUSE.min(pause));
+            if Instant::now() >= due || speeds.is_in_doubt(TimedPart::Disk) {
+                break;
+            }
+        }
         // An error is an answer too. Other checks report disks that are full or fail.
         for folder in folders {
             if let Ok(about) = fs::metadata(folder)
@@ -115,7 +125,7 @@ fn keep_writing(folders: &[PathBuf], pause: Duration, wrote: &SyncSender<()>) {
             }
         }
         for file in files.values() {
-            let _ = file.write_all_at(&[0], 0).and_then(|()| file.sync_data());
+            speeds.test_disk(|| drop(file.write_all_at(&[0], 0).and_then(|()| file.sync_data())));
         }
         if wrote.send(()).is_err() {
             return;

@@ -3,12 +3,15 @@
 use std::error::Error;
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
-use aureole_store::{Bucket, DepotError};
+use aureole_store::{Bucket, DepotError, RequestCounts};
 use tokio::time::{Instant, sleep};
 
 use super::Shared;
 use crate::blobs::limits::{PROBE_EVERY, QUIET_PROBE_EVERY};
+use crate::limits::SLOW_STORE;
+use crate::{Coordinator, TimedPart};
 
 /// The part of a member's storage that fails. Its text names no path or address: clients see it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,8 +26,8 @@ pub enum StorageFault {
     ObjectStore,
 }
 
-/// When the object store last passed its test, and how many of its requests had failed by then.
-type LastGoodProbe = Option<(Instant, u64)>;
+/// When the object store last passed its test, and the sum of its requests at the last look.
+type LastGoodProbe = Option<(Instant, RequestCounts)>;
 
 impl fmt::Display for StorageFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -78,7 +81,7 @@ async fn probe(
     let vault = shared.keys.check().await;
     vault.map_err(|error| (StorageFault::Vault, error.into()))?;
     if let Some(bucket) = shared.replicated.bucket() {
-        let store = probe_store(bucket, shared.coordinator.id(), passed).await;
+        let store = probe_store(bucket, &shared.coordinator, passed).await;
         store.map_err(|error| (StorageFault::ObjectStore, error.into()))?;
     }
     Ok(())
@@ -86,13 +89,31 @@ async fn probe(
 
 async fn probe_store(
     bucket: &Bucket,
-    member: u64,
+    coordinator: &Coordinator,
     passed: &mut LastGoodProbe,
 ) -> Result<(), DepotError> {
-    let failed: u64 = bucket.requests().values().map(|it| it.failed).sum();
-    if passed.is_none_or(|(at, before)| failed > before || at.elapsed() >= QUIET_PROBE_EVERY) {
-        bucket.check_health(member).await?;
-        *passed = Some((Instant::now(), failed));
+    let mut now = RequestCounts::default();
+    for counts in bucket.requests().values() {
+        now.total += counts.total;
+        now.failed += counts.failed;
+        now.time += counts.time;
     }
+    let still_good = passed.filter(|(at, before)| {
+        let requests = u32::try_from(now.total - before.total).unwrap_or(u32::MAX);
+        let mean: Option<Duration> = (now.time - before.time).checked_div(requests);
+        now.failed == before.failed
+            && mean < Some(SLOW_STORE / 2)
+            && at.elapsed() < QUIET_PROBE_EVERY
+            && !coordinator.speeds().is_in_doubt(TimedPart::ObjectStore)
+    });
+    let tested = still_good.map_or_else(Instant::now, |(at, _)| at);
+    if still_good.is_none() {
+        let result = bucket.check_health(coordinator.id()).await;
+        coordinator
+            .speeds()
+            .record(TimedPart::ObjectStore, tested.elapsed());
+        result?;
+    }
+    *passed = Some((tested, now));
     Ok(())
 }
