@@ -386,12 +386,12 @@ impl Desk {
         task: TaskId,
         plain: Secret,
     ) -> Result<Digest, Problem> {
-        let sealed = self
-            .keys
-            .seal_with(key, task, plain)
-            .await
-            .map_err(|error| self.not_stored(&error, "the input cannot be sealed"))?;
-        let stored = self.depot.put(sealed.bytes.into()).await;
+        let unsealed = |error| self.not_stored(&error, "the input cannot be sealed");
+        let sealed = self.keys.encrypt(key, task, plain).await;
+        let sealed = sealed.map_err(unsealed)?;
+        let key = self.keys.store(task, sealed.digest, sealed.key);
+        let (key, stored) = tokio::join!(key, self.depot.put(sealed.bytes.into()));
+        key.map_err(unsealed)?;
         stored.map_err(|error| self.not_stored(&error, "the input cannot be stored"))
     }
 

@@ -155,14 +155,16 @@ impl KeyRing {
     /// # Errors
     /// [`KeysError::NoMajority`], [`KeysError::Vault`]: nothing may rely on the input.
     pub async fn seal(&self, task: TaskId, input: Secret) -> Result<Sealed, KeysError> {
-        self.seal_with(None, task, input).await
+        let sealed = self.encrypt(None, task, input).await?;
+        self.store(task, sealed.digest, sealed.key.clone()).await?;
+        Ok(sealed)
     }
 
-    /// As [`Self::seal`], under the submitter's key if it has one.
+    /// The first half of [`Self::seal`]: encrypts an input, under the submitter's key if it has one.
     ///
     /// # Errors
     /// As [`Self::seal`].
-    pub async fn seal_with(
+    pub async fn encrypt(
         &self,
         key: Option<InputKey>,
         task: TaskId,
@@ -172,17 +174,28 @@ impl KeyRing {
         if hangs.is_some_and(|hangs| hangs.load(Ordering::Relaxed)) {
             return Err(KeysError::DiskHangs);
         }
-        let sealed = blocking(move || match key {
+        blocking(move || match key {
             Some(key) => seal_with(key, task, input.expose()),
             None => seal_input(task, input.expose()),
         })
-        .await?;
-        let (digest, key) = (sealed.digest, sealed.key.clone());
+        .await
+    }
+
+    /// The second half: stores the key on a majority's disks.
+    ///
+    /// # Errors
+    /// As [`Self::seal`].
+    pub async fn store(
+        &self,
+        task: TaskId,
+        digest: Digest,
+        key: InputKey,
+    ) -> Result<(), KeysError> {
         let (here, there) = tokio::join!(
             self.keep(task, digest, key.clone()),
             self.replicate(task, digest, key)
         );
-        here.and(there).map(|()| sealed)
+        here.and(there)
     }
 
     async fn replicate(&self, task: TaskId, input: Digest, key: InputKey) -> Result<(), KeysError> {
