@@ -16,9 +16,8 @@ use tonic::{Code, Status, Streaming};
 
 use crate::internal::v1::{BlobChunk, BlobHead, PutBlobRequest};
 
-/// Bytes in one message: a sixteenth of the 4 MiB that a receiver accepts, so that a stream shares
-/// a connection fairly with short calls.
-pub const CHUNK_BYTES: usize = 256 << 10;
+/// Bytes in one message: a quarter of a second at 2 Mbit/s, so that a slow link does not look silent.
+pub const CHUNK_BYTES: usize = 64 << 10;
 
 /// Bytes a second of the slowest upload that nodes and clients wait for: 64 kbit/s. Without a lower
 /// bound, a trickle of bytes could hold a gateway's memory for days.
@@ -155,10 +154,10 @@ pub async fn read_body(
 /// # Errors
 /// `INTERNAL` if there are more bytes, or none at all, and the stream's own.
 pub async fn read_part(
-    stream: &mut Streaming<BlobChunk>,
+    stream: &mut (impl Stream<Item = Result<BlobChunk, Status>> + Unpin),
     length: u64,
 ) -> Result<(u64, Bytes), Status> {
-    let first = stream.message().await?;
+    let first = stream.next().await.transpose()?;
     let mut chunk =
         first.ok_or_else(|| Status::internal("the stream of a blob ended without bytes"))?;
     let total = chunk.total;
@@ -170,7 +169,7 @@ pub async fn read_part(
             ));
         }
         bytes.extend_from_slice(&chunk.bytes);
-        match stream.message().await? {
+        match stream.next().await.transpose()? {
             Some(next) => chunk = next,
             None => return Ok((total, bytes.freeze())),
         }

@@ -16,6 +16,9 @@ use super::{COORDINATOR_NAME, Guard, Identity, Role, Token, lazy_channel, resolv
 const KEEPALIVE: Duration = Duration::from_secs(2);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// The ping timeout of a connection for blobs. A ping waits behind HTTP/2's window of 1 MiB: eight seconds at 1 Mbit/s.
+const BULK_KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(9);
+
 /// Timeout of the TLS handshake. It takes milliseconds, or a second while provers use every core.
 /// Without a timeout, a silent peer would keep its connection forever.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
@@ -38,6 +41,8 @@ pub enum Transport {
     Tls(Arc<Identity>),
     /// One of the others, with a replacement for each address that it may connect to.
     Confined(Box<Self>, BTreeMap<String, String>),
+    /// One of the others, for connections that carry blobs.
+    Bulk(Box<Self>),
 }
 
 /// Why a connection cannot be set up.
@@ -89,7 +94,7 @@ impl Transport {
         match self {
             Self::Plain => None,
             Self::Tls(identity) => Some(identity),
-            Self::Confined(inner, _) => inner.identity(),
+            Self::Confined(inner, _) | Self::Bulk(inner) => inner.identity(),
         }
     }
 
@@ -135,6 +140,9 @@ impl Transport {
                     address: address.escape_debug().to_string(),
                 }),
             },
+            Self::Bulk(inner) => Ok(inner
+                .endpoint(address)?
+                .keep_alive_timeout(BULK_KEEPALIVE_TIMEOUT)),
             Self::Plain => {
                 let loopback = is_loopback(address).ok_or_else(|| bad(address))?;
                 if !loopback {

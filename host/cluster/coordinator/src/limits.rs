@@ -142,7 +142,7 @@ pub(crate) const APPENDS_AT_ONCE: usize = 8;
 /// Bytes in one part of a snapshot's stream: small enough for heartbeats to pass between parts.
 pub(crate) const SNAPSHOT_PART_BYTES: usize = 256 * 1024;
 
-/// The timeout for sending a snapshot: `SNAPSHOT_BYTES_MAX` at 10 MiB/s, and its fsync.
+/// The longest silence that a snapshot's sender accepts: the receiver decodes and syncs up to `SNAPSHOT_BYTES_MAX`.
 pub(crate) const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(120);
 
 /// The longest silence in a snapshot's stream before the receiver discards the transfer.

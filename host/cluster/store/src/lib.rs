@@ -26,6 +26,7 @@ mod limits;
 mod names;
 mod pull;
 mod secret;
+mod silence;
 mod tiles;
 mod vault;
 
@@ -49,11 +50,12 @@ pub use depot::{
 pub use filter::DigestFilter;
 pub use limits::{
     ARCHIVE_PAGE_MAX, BLOB_BYTES_MAX, PART_BYTES, S3_REQUESTS_AT_ONCE, SEALED_OVERHEAD_BYTES,
-    SMALL_BLOB_BYTES_MAX, transfer_time,
+    SMALL_BLOB_BYTES_MAX, unseen_time,
 };
 pub use names::HostName;
 pub use pull::{Holder, HolderError, Part, pull, pull_to_disk};
 pub use secret::Secret;
+pub use silence::{IdleTimer, Watched};
 pub use tiles::{Backfill, TileFolder, TileLog, TileLogError, Upkeep};
 pub use vault::{
     InputKey, InputVault, KeyInfo, Sealed, VaultError, open_input, seal_input, seal_with,

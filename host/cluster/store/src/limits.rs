@@ -9,19 +9,16 @@ pub const BLOB_BYTES_MAX: u64 = 8 << 30;
 /// or request body. Larger ones go from file to file in parts.
 pub const SMALL_BLOB_BYTES_MAX: u64 = 16 << 20;
 
-/// Bytes a second of the slowest link between two nodes that a large blob is waited for.
-const SLOWEST_TRANSFER: u64 = 4 << 20;
-
-/// What a blob's size adds to the timeout of one transfer. Small blobs add nothing.
+/// What a blob's size adds to the silence that its sender accepts. A sender sees no progress while buffers drain, and
+/// while the receiver syncs the blob or passes it on. This allows 1 Mbit/s for a small blob, and 4 MiB/s beyond that.
 #[must_use]
-pub const fn transfer_time(bytes: u64) -> std::time::Duration {
-    match bytes > SMALL_BLOB_BYTES_MAX {
-        true => std::time::Duration::from_secs(bytes / SLOWEST_TRANSFER),
-        false => std::time::Duration::ZERO,
-    }
+pub fn unseen_time(bytes: u64) -> std::time::Duration {
+    std::time::Duration::from_secs(
+        bytes.min(SMALL_BLOB_BYTES_MAX) / (128 << 10) + bytes / (4 << 20),
+    )
 }
 
-/// How much of a blob's file is read at a time: as much as one message between nodes carries.
+/// How much of a blob's file is read at a time: enough for a few messages between nodes.
 pub(crate) const FILE_PART_BYTES: u64 = 256 << 10;
 
 /// How much of a stream is hashed and written at a time: large enough that the write calls do
@@ -139,8 +136,8 @@ pub(crate) const S3_PATIENCE: std::time::Duration = std::time::Duration::from_se
 /// The timeout of a page of a listing, or of a part of a large blob. No client waits for these.
 pub(crate) const S3_SLOW_PATIENCE: std::time::Duration = std::time::Duration::from_secs(30);
 
-/// The timeout of a whole download: the largest blob on the slowest link.
-pub(crate) const S3_TRANSFER_TIMEOUT: &str = "40m";
+/// The HTTP client needs a timeout for a whole download. This one never comes first: a download ends on silence.
+pub(crate) const S3_TRANSFER_TIMEOUT: &str = "24h";
 
 /// Host names whose addresses are remembered: many times the members of a cluster.
 pub(crate) const NAMES_MAX: usize = 256;

@@ -75,7 +75,7 @@ pub(crate) const BLOB_CACHE_BYTES: u64 = 2 << 30;
 /// the number of files, to half a million.
 pub(crate) const BLOCK_BYTES: u64 = 4096;
 
-/// How long the worker retries fetching or storing a blob. That covers an election or a
+/// How long the worker retries a transfer that makes no progress. That covers an election or a
 /// coordinator's restart. The task's lease is renewed meanwhile.
 pub(crate) const BLOB_PATIENCE: Duration = Duration::from_secs(30);
 
@@ -83,12 +83,23 @@ pub(crate) const BLOB_PATIENCE: Duration = Duration::from_secs(30);
 pub(crate) const BLOB_RETRY: (Duration, Duration) =
     (Duration::from_millis(50), Duration::from_secs(2));
 
-/// The timeout for 1 MiB of a blob, or for asking whether a blob exists. The part takes a second at
-/// 10 Mbit/s, and the coordinator may have to fetch the blob first.
-pub(crate) const BLOB_CALL_TIMEOUT: Duration = Duration::from_secs(10);
+/// The longest silence in a call about a blob: twice what the coordinator allows its own peers and its object store.
+pub(crate) const BLOB_SILENCE_MAX: Duration = Duration::from_secs(10);
 
-/// The timeout for storing a blob: twice the coordinator's own timeout.
-pub(crate) const BLOB_PUT_TIMEOUT: Duration = Duration::from_secs(10);
+/// Downloads and uploads that one worker has under way: enough to fill a gigabit at 60 ms.
+pub(crate) const TRANSFERS_AT_ONCE: usize = 8;
+
+/// Blobs of several parts that share those transfers. With more, all would arrive late and together, while the provers idle.
+pub(crate) const LONG_DOWNLOADS_AT_ONCE: usize = 4;
+
+/// The time in which a request's bytes should arrive. A heartbeat on a new connection waits for them three times.
+pub(crate) const REQUEST_TIME: Duration = Duration::from_millis(600);
+
+/// The smallest request: all transfers together then take `REQUEST_TIME` at 2 Mbit/s.
+pub(crate) const REQUEST_BYTES_MIN: u64 = 16 << 10;
+
+/// How long a coordinator's measured rate counts. After that a slow one gets another try.
+pub(crate) const PACE_KEPT: Duration = Duration::from_secs(30);
 
 /// Calls that a coordinator's circuit breaker considers. It opens when half of them have failed.
 pub(crate) const BREAKER_CALLS: usize = 4;

@@ -17,6 +17,8 @@
 mod cache;
 mod coordinator_store;
 mod direct;
+mod download;
+mod pace;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -26,21 +28,24 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_api::transfer::{PutMessages, put_messages, put_parts};
+use aureole_api::transfer::{CHUNK_BYTES, PutMessages, put_messages, put_parts};
 use aureole_store::{
     BLOB_BYTES_MAX, BlobFile, BlobSource, Blobs, DepotError, Digest, Holder, SMALL_BLOB_BYTES_MAX,
-    pull, pull_to_disk, transfer_time,
+    pull, pull_to_disk, unseen_time,
 };
 use aureole_telemetry::WorkerMeters;
 use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
 use bytes::Bytes;
-use tokio::sync::OwnedMutexGuard;
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::sync::{OwnedMutexGuard, Semaphore};
+use tokio::time::{Instant, sleep_until};
 
 use crate::connect::Connect;
-use crate::limits::{BLOB_CACHE_BYTES, BLOB_PATIENCE, BLOB_RETRY};
+use crate::limits::{
+    BLOB_CACHE_BYTES, BLOB_PATIENCE, BLOB_RETRY, LONG_DOWNLOADS_AT_ONCE, TRANSFERS_AT_ONCE,
+};
 use cache::Cache;
 use coordinator_store::CoordinatorStore;
+use download::Download;
 
 /// The worker's cache of blobs, and the coordinators that it reads them from.
 #[derive(Clone, Debug)]
@@ -51,7 +56,7 @@ pub struct RemoteConfig {
     pub cache_bytes: u64,
     /// Addresses of coordinators, `host:port`.
     pub coordinators: Vec<String>,
-    /// How long a call may take in all. Default 30 s.
+    /// How long a transfer that makes no progress is retried. Default 30 s.
     pub patience: Duration,
     /// The metrics of cache lookups. The default records nothing.
     pub meters: WorkerMeters,
@@ -68,6 +73,9 @@ struct Inner {
     cache: Cache,
     connect: Arc<dyn Connect>,
     stores: Mutex<CoordinatorClients>,
+    /// One permit for each transfer under way.
+    transfers: Semaphore,
+    long_downloads: Arc<Semaphore>,
     /// Only one download of a blob at a time; a second caller finds it in the cache.
     pulls: Mutex<BTreeMap<Digest, Weak<tokio::sync::Mutex<()>>>>,
 }
@@ -109,6 +117,8 @@ impl RemoteBlobs {
                 cache,
                 connect,
                 stores: Mutex::default(),
+                transfers: Semaphore::new(TRANSFERS_AT_ONCE),
+                long_downloads: Arc::new(Semaphore::new(LONG_DOWNLOADS_AT_ONCE)),
                 pulls: Mutex::default(),
             }),
         })
@@ -133,38 +143,27 @@ impl RemoteBlobs {
         messages: impl Fn() -> PutMessages,
     ) -> Result<(), DepotError> {
         // A blob travels twice: to one coordinator, and from there to the others.
-        let more_time = 2 * transfer_time(bytes);
+        let more_time = 2 * unseen_time(bytes);
+        // A proof is too small to fill a link, and should not wait behind other tasks' inputs.
+        let _permit = match bytes > CHUNK_BYTES as u64 {
+            true => self.inner.transfers.acquire().await.ok(),
+            false => None,
+        };
         let mut budget = self.inner.retry_budget();
-        budget.deadline += more_time;
-        while let Err(error) = budget
-            .bound(digest, self.put_once(digest, &messages, more_time))
-            .await
-        {
+        while let Err(error) = self.put_once(digest, &messages, more_time).await {
             budget.wait(error).await?;
         }
         Ok(())
     }
 
-    /// Fetches a blob onto this disk. Each part has its own timeout, so the time for retries counts
-    /// from the first failure.
+    /// Fetches a blob onto this disk.
     async fn download(&self, digest: &Digest, max: u64) -> Result<BlobFile, DepotError> {
-        let (cache, mut budget) = (&self.inner.cache, None);
+        let cache = &self.inner.cache;
         if let Some(incoming) = self.get_directly(digest, max).await {
             return Ok(cache.adopt(incoming).await);
         }
-        loop {
-            let pulled = match self.inner.holders().as_slice() {
-                [] => Err(nobody(digest)),
-                holders => pull_to_disk(cache.depot(), digest, max, holders).await,
-            };
-            match pulled {
-                Ok(incoming) => return Ok(cache.adopt(incoming).await),
-                Err(error) => {
-                    let budget = budget.get_or_insert_with(|| self.inner.retry_budget());
-                    budget.wait(error).await?;
-                }
-            }
-        }
+        let incoming = pull_to_disk(cache.depot(), digest, max, &self.holders(digest)?).await?;
+        Ok(cache.adopt(incoming).await)
     }
 
     /// Asks the coordinators in order to store a blob.
@@ -197,11 +196,20 @@ impl RemoteBlobs {
         Err(seen)
     }
 
-    async fn pull_once(&self, digest: &Digest, max: u64) -> Result<Bytes, DepotError> {
-        match self.inner.holders().as_slice() {
-            [] => Err(nobody(digest)),
-            holders => pull(digest, max, holders).await,
+    /// The sources for one download of a blob.
+    fn holders(&self, digest: &Digest) -> Result<Vec<Arc<dyn Holder>>, DepotError> {
+        let (stores, shared) = (self.inner.in_order(), Arc::default());
+        if stores.is_empty() {
+            return Err(nobody(digest));
         }
+        let holder = |source| {
+            Arc::new(Download {
+                blobs: self.clone(),
+                source,
+                shared: Arc::clone(&shared),
+            }) as Arc<dyn Holder>
+        };
+        Ok(stores.into_iter().map(holder).collect())
     }
 
     /// Waits for a pull of the same blob.
@@ -286,16 +294,12 @@ impl Blobs for RemoteBlobs {
     }
 
     async fn get_once(&self, digest: &Digest, max: u64) -> Result<Bytes, DepotError> {
-        let mut budget = self.inner.retry_budget();
         let small = max.min(SMALL_BLOB_BYTES_MAX);
-        loop {
-            match budget.bound(digest, self.pull_once(digest, small)).await {
-                Ok(bytes) => return Ok(bytes),
-                Err(DepotError::TooLarge { .. }) if small < max => {
-                    return self.download(digest, max).await?.whole(digest).await;
-                }
-                Err(error) => budget.wait(error).await?,
+        match pull(digest, small, &self.holders(digest)?).await {
+            Err(DepotError::TooLarge { .. }) if small < max => {
+                self.download(digest, max).await?.whole(digest).await
             }
+            pulled => pulled,
         }
     }
 
@@ -305,7 +309,7 @@ impl Blobs for RemoteBlobs {
         }
         let mut budget = self.inner.retry_budget();
         loop {
-            match budget.bound(digest, self.has_once(digest)).await {
+            match self.has_once(digest).await {
                 Ok(has) => return Ok(has),
                 Err(error) => budget.wait(error).await?,
             }
@@ -334,7 +338,8 @@ impl Inner {
 
     fn retry_budget(&self) -> RetryBudget {
         RetryBudget {
-            deadline: Instant::now() + self.config.patience,
+            patience: self.config.patience,
+            first_failure: None,
             waits: backoff().build(),
         }
     }
@@ -369,42 +374,24 @@ impl Inner {
         }
         found
     }
-
-    fn holders(&self) -> Vec<Arc<dyn Holder>> {
-        let stores = self.in_order().into_iter();
-        stores
-            .map(|store| Arc::new(store) as Arc<dyn Holder>)
-            .collect()
-    }
 }
 
-/// The deadline of a call, and the pauses between its tries.
+/// How long a call is retried after its first failure, and the pauses between its tries.
 struct RetryBudget {
-    deadline: Instant,
+    patience: Duration,
+    first_failure: Option<Instant>,
     waits: ExponentialBackoff,
 }
 
 // === impl RetryBudget ===
 
 impl RetryBudget {
-    /// Runs one try, and times it out at the deadline.
-    async fn bound<T>(
-        &self,
-        digest: &Digest,
-        once: impl Future<Output = Result<T, DepotError>>,
-    ) -> Result<T, DepotError> {
-        let silent = |_| DepotError::Unreachable {
-            digest: *digest,
-            detail: "no coordinator answered in time".to_owned(),
-        };
-        timeout_at(self.deadline, once).await.map_err(silent)?
-    }
-
     /// Waits before the next try. Returns the error if there is no time for one.
     async fn wait(&mut self, error: DepotError) -> Result<(), DepotError> {
         // The backoff never ends; only the deadline stops the retries.
         let until = Instant::now() + self.waits.next().unwrap_or(BLOB_RETRY.1);
-        if !may_pass(&error) || until >= self.deadline {
+        let deadline = *self.first_failure.get_or_insert_with(Instant::now) + self.patience;
+        if !may_pass(&error) || until >= deadline {
             return Err(error);
         }
         sleep_until(until).await;

@@ -33,6 +33,9 @@ use tonic::{Code, Request, Response, Status, Streaming};
 struct Mood {
     /// Parts sent so far.
     parts: AtomicUsize,
+    bytes: AtomicUsize,
+    /// Refuses every fifth call.
+    flaky: AtomicBool,
     calls: AtomicUsize,
     /// Breaks a stream off after its first message.
     breaks: AtomicBool,
@@ -63,6 +66,7 @@ impl blobs_server::Blobs for Office {
             .await;
         let (total, bytes) = range.map_err(|_| Status::not_found("not here"))?;
         self.mood.parts.fetch_add(1, Ordering::SeqCst);
+        self.mood.bytes.fetch_add(bytes.len(), Ordering::SeqCst);
         let chunks = transfer::chunks(total, &bytes);
         if self.mood.breaks.load(Ordering::SeqCst) {
             let end = tokio_stream::once(Err(Status::unavailable("broke off")));
@@ -103,8 +107,9 @@ impl blobs_server::Blobs for Office {
 
 impl Office {
     async fn called(&self) -> Result<(), Status> {
-        self.mood.calls.fetch_add(1, Ordering::SeqCst);
-        if self.mood.silent.load(Ordering::SeqCst) {
+        let call = self.mood.calls.fetch_add(1, Ordering::SeqCst);
+        let is_dropped = call % 5 == 4 && self.mood.flaky.load(Ordering::SeqCst);
+        if is_dropped || self.mood.silent.load(Ordering::SeqCst) {
             return Err(Status::unavailable("out to lunch"));
         }
         Ok(())
@@ -215,7 +220,11 @@ async fn a_blob_is_pulled_once_and_then_read_from_the_cache_also_after_a_restart
     let get = || blobs.get(&digest, 8 << 20);
     let (first, second) = tokio::join!(get(), get());
     assert!(first.unwrap() == bytes && second.unwrap() == bytes);
-    assert_eq!(office.parts(), 3, "two who ask at once pull once");
+    assert_eq!(
+        office.mood().bytes.load(Ordering::SeqCst),
+        bytes.len(),
+        "two who ask at once pull once"
+    );
     until("cached", || blobs.cached_bytes() == 3_072_000).await;
     drop(blobs);
 
@@ -453,4 +462,17 @@ async fn small_blobs_count_by_their_blocks_also_those_that_an_earlier_build_left
     let digest = office.office.depot.put(vec![20]).await.unwrap();
     blobs.file(&digest).await.unwrap();
     assert_eq!((blobs.cached_bytes(), cached_files(&dir)), (3 * 4096, 3));
+}
+
+#[tokio::test]
+async fn a_download_that_keeps_breaking_off_fetches_no_byte_twice() {
+    let dir = tempfile::tempdir().unwrap();
+    let office = Running::start(dir.path(), "a").await;
+    let bytes = b"seventeen letters".repeat(400_000);
+    let digest = office.office.depot.put(bytes.clone()).await.unwrap();
+    office.mood().flaky.store(true, Ordering::SeqCst);
+    let blobs = remote(&dir, 1 << 20, &[&office]).await;
+    assert!(blobs.get_once(&digest, 8 << 20).await.unwrap() == bytes);
+    assert!(office.mood().calls.load(Ordering::SeqCst) > office.parts());
+    assert_eq!(office.mood().bytes.load(Ordering::SeqCst), bytes.len());
 }

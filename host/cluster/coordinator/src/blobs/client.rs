@@ -7,9 +7,9 @@ use aureole_api::internal::v1;
 use aureole_api::internal::v1::replicas_client::ReplicasClient;
 use aureole_api::transfer;
 use aureole_ledger::{Digest, TaskId};
-use aureole_store::{Holder, HolderError, InputKey, Part};
+use aureole_store::{Holder, HolderError, IdleTimer, InputKey, Part};
 use thiserror::Error;
-use tokio::time::timeout;
+use tokio::time::{error::Elapsed, timeout};
 use tonic::transport::Channel;
 use tonic::{Code, Status};
 
@@ -131,7 +131,9 @@ impl Peer {
         patience: Duration,
     ) -> Result<(), PeerError> {
         let mut client = self.client.clone();
-        self.within(patience, client.put(messages)).await?;
+        let timer = IdleTimer::default();
+        let put = client.put(timer.watch(messages));
+        self.answer(patience, timer.run(patience, put).await)?;
         Ok(())
     }
 
@@ -209,8 +211,16 @@ impl Peer {
         patience: Duration,
         call: impl Future<Output = Result<tonic::Response<T>, Status>>,
     ) -> Result<T, PeerError> {
+        self.answer(patience, timeout(patience, call).await)
+    }
+
+    fn answer<T>(
+        &self,
+        patience: Duration,
+        answer: Result<Result<tonic::Response<T>, Status>, Elapsed>,
+    ) -> Result<T, PeerError> {
         let (member, address) = (self.member, || self.address.clone());
-        match timeout(patience, call).await {
+        match answer {
             Ok(Ok(reply)) => Ok(reply.into_inner()),
             Ok(Err(status)) => Err(PeerError::Call {
                 member,
@@ -244,11 +254,12 @@ impl Holder for Peer {
             length,
         };
         let mut client = self.client.clone();
+        let timer = IdleTimer::default();
         let read = async {
-            let mut stream = client.get(request).await?.into_inner();
+            let mut stream = timer.watch(client.get(request).await?.into_inner());
             transfer::read_part(&mut stream, length).await
         };
-        match timeout(CALL_PATIENCE, read).await {
+        match timer.run(CALL_PATIENCE, read).await {
             Ok(Ok((total, bytes))) => Ok(Some(Part { total, bytes })),
             // A damaged copy is a definite answer too: a retry cannot get the blob there.
             Ok(Err(status)) if matches!(status.code(), Code::NotFound | Code::DataLoss) => Ok(None),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// The timeout for storing a small blob on a majority; a large one adds time by its size. An fsync
+/// How long a member may be silent while it stores a blob, and how long it is retried. An fsync
 /// on a busy disk takes half a second, and a leader change up to two seconds. It must not exceed the
 /// time that a gateway waits for a leader.
 pub(super) const PUT_PATIENCE: Duration = Duration::from_secs(5);
@@ -10,7 +10,7 @@ pub(super) const PUT_PATIENCE: Duration = Duration::from_secs(5);
 /// The first and the longest delay before a failed peer is tried again.
 pub(super) const RETRY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 
-/// How long one part of a blob, or a short call, may take.
+/// How long a short call may take, and the longest silence in a part of a blob.
 pub(super) const CALL_PATIENCE: Duration = Duration::from_secs(5);
 
 /// The window of a peer's circuit breaker: it opens when half of the last four reads of blob parts
@@ -30,7 +30,7 @@ pub(super) const PUTS_AT_ONCE: usize = 16;
 /// uploads wait. A large blob goes to disk, and counts as the largest small one.
 pub(super) const RECEIVED_KIB_MAX: u32 = 512 << 10;
 
-/// How long a transfer may take once it has a slot: a large blob adds time by its size. A
+/// How long a transfer may take once it has a slot: its size adds time at 64 kbit/s. A
 /// slower sender loses its slot.
 pub(super) const RECEIVE_PATIENCE: Duration = Duration::from_secs(60);
 

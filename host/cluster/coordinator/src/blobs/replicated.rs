@@ -10,7 +10,7 @@ use aureole_api::transfer::{PutMessages, put_messages, put_parts};
 use aureole_ledger::Digest;
 use aureole_store::{
     BLOB_BYTES_MAX, BlobFile, BlobSource, BlobStore, Blobs, Bucket, Depot, DepotError, Holder,
-    Incoming, SMALL_BLOB_BYTES_MAX, transfer_time,
+    Incoming, SMALL_BLOB_BYTES_MAX, unseen_time,
 };
 use bytes::Bytes;
 use futures::stream::{FuturesUnordered, StreamExt as _};
@@ -200,10 +200,11 @@ impl Replicated {
         messages: impl Fn() -> PutMessages + Clone + Send + Sync + 'static,
     ) -> Result<(), DepotError> {
         let (group, peers) = self.peers();
-        let patience = self.inner.patience + transfer_time(bytes);
+        let patience = self.inner.patience;
+        let silence = patience + unseen_time(bytes);
         let put = move |peer: Peer| {
             let messages = messages();
-            async move { peer.put(messages, patience).await }
+            async move { peer.put(messages, silence).await }
         };
         spread(&group, peers, &self.inner.lanes, patience, put)
             .await

@@ -15,8 +15,8 @@ use aureole_api::internal::v1::replicas_server::{self, ReplicasServer};
 use aureole_api::transfer;
 use aureole_ledger::{Digest, TaskId};
 use aureole_store::{
-    BLOB_BYTES_MAX, Blobs, Depot, DepotError, Incoming, InputKey, SMALL_BLOB_BYTES_MAX,
-    SharedBlobs, transfer_time,
+    BLOB_BYTES_MAX, Blobs, Depot, DepotError, IdleTimer, Incoming, InputKey, SMALL_BLOB_BYTES_MAX,
+    SharedBlobs, unseen_time,
 };
 use futures::{Stream, TryStreamExt as _};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -85,7 +85,8 @@ impl TransferLimits {
         let in_memory = head.total.min(SMALL_BLOB_BYTES_MAX);
         let kib = u32::try_from(in_memory.div_ceil(1024)).unwrap_or(RECEIVED_KIB_MAX);
         let _room = permit(Arc::clone(&self.received_kib).acquire_many_owned(kib).await)?;
-        let patience = RECEIVE_PATIENCE + transfer_time(head.total);
+        // A worker is not trusted, so a trickle of bytes must not hold its slot for ever.
+        let patience = RECEIVE_PATIENCE + transfer::upload_time_max(head.total);
         let body = timeout(patience, read_body(stream, head, depot)).await;
         let (found, blob) =
             body.map_err(|_| Status::deadline_exceeded("the blob arrived too slowly"))??;
@@ -155,9 +156,14 @@ async fn read_body(
     let parts = stream
         .map_ok(|message| message.bytes)
         .map_err(io::Error::other);
-    let incoming = depot
-        .receive(parts, head.total)
+    let timer = IdleTimer::default();
+    let incoming = timer
+        .run(
+            RECEIVE_PATIENCE + unseen_time(head.total),
+            depot.receive(timer.watch(parts), head.total),
+        )
         .await
+        .map_err(|_| Status::deadline_exceeded("the blob stopped arriving"))?
         .map_err(|error| status(&error))?;
     if incoming.file().bytes() < head.total {
         return Err(Status::invalid_argument(

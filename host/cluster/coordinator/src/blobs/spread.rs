@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use backon::{ExponentialBuilder, Retryable};
+use backon::{BackoffBuilder as _, ExponentialBuilder};
 use tokio::sync::{Semaphore, mpsc};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
 
 use super::client::{Peer, PeerError};
@@ -39,7 +39,7 @@ impl PeerLimits {
 /// The caller must wait for its own local write.
 ///
 /// Transient failures are retried with jitter, until there is a majority or `patience` is over.
-/// Once there is a majority, running calls continue, but no new ones start.
+/// Running calls then continue, but no new ones start. So `work` must end by itself if its peer is silent.
 pub(super) async fn spread<W>(
     group: &Membership,
     peers: Vec<Peer>,
@@ -67,29 +67,33 @@ where
                 biased;
                 () = enough.cancelled() => return,
                 permit = lane.acquire_owned() => permit,
+                () = sleep_until(deadline) => return,
             };
             let member = peer.member;
-            let again = |error: &PeerError| error.is_transient() && !enough.is_cancelled();
-            let tried = (|| work(peer.clone()))
-                .retry(backoff())
-                .sleep(tokio::time::sleep)
-                .when(again);
-            let result = timeout_at(deadline, tried).await;
+            let mut result = work(peer.clone()).await;
+            for pause in backoff().build() {
+                let may_pass = result.as_ref().is_err_and(PeerError::is_transient);
+                if !may_pass || enough.is_cancelled() || Instant::now() + pause >= deadline {
+                    break;
+                }
+                sleep(pause).await;
+                result = work(peer.clone()).await;
+            }
             drop(permit);
             // The caller may already have returned, with or without a majority.
             let _ = done.send((member, result)).await;
         });
     }
     drop(done);
-    while let Ok(Some((member, result))) = timeout_at(deadline, answers.recv()).await {
+    while let Some((member, result)) = answers.recv().await {
         match result {
-            Ok(Ok(())) => {
+            Ok(()) => {
                 stored.insert(member);
                 if group.is_majority(&stored) {
                     return Ok(());
                 }
             }
-            Ok(Err(error)) => {
+            Err(error) => {
                 let error = &error as &dyn std::error::Error;
                 tracing::warn!(
                     member,
@@ -97,10 +101,6 @@ where
                     "a member could not store a blob or an input's key"
                 );
             }
-            Err(_) => tracing::warn!(
-                member,
-                "a member did not store a blob or an input's key in time"
-            ),
         }
     }
     let (stored, needed, members) = group.tally(&stored);

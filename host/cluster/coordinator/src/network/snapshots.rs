@@ -7,6 +7,7 @@
 use std::io::Cursor;
 
 use aureole_api::internal::v1;
+use aureole_store::IdleTimer;
 use openraft::error::Fatal;
 use openraft::raft::SnapshotResponse;
 
@@ -48,8 +49,9 @@ impl Peer {
         let parts = std::iter::once(first).chain(SnapshotChunks::of(data));
         let address = &self.member.address;
         let mut client = sized(self.network.dial.channel(address)?);
-        let sent = client.install(futures::stream::iter(parts));
-        let answer = tokio::time::timeout(SNAPSHOT_PATIENCE, sent).await;
+        let timer = IdleTimer::default();
+        let sent = client.install(timer.watch(futures::stream::iter(parts)));
+        let answer = timer.run(SNAPSHOT_PATIENCE, sent).await;
         let answer = answer.map_err(|_| PeerError::Silent {
             target: self.target,
             address: address.clone(),

@@ -90,7 +90,8 @@ impl Member {
         let data = |name: &str| config.data_dir.join(name);
         let log_key = log_key(config)?;
         let dial = Arc::new(transport.clone());
-        let links = Arc::new(Links::new(dial.clone()));
+        let bulk = Transport::Bulk(Box::new(transport.clone()));
+        let links = Arc::new(Links::new(Arc::new(bulk)));
         let depot = DepotConfig {
             reserve_bytes: config.depot.reserve_bytes,
             ..DepotConfig::default()

@@ -25,7 +25,6 @@ use crate::tls::{Transport, lazy_channel, write_public};
 const IN_PROCESS: &str = "coordinator.internal:0";
 
 /// Connects to coordinators, including the one in this process.
-#[derive(Clone)]
 struct Connector {
     transport: Transport,
     here: Option<Link>,
@@ -76,7 +75,11 @@ pub(super) async fn start(
         None => {
             let mut cache = RemoteConfig::new(config.data_dir.join("blobs"), coordinators.clone());
             cache.meters = meters.clone();
-            let opened = Arc::new(RemoteBlobs::open(cache, Arc::new(connector.clone())).await?);
+            let bulk = Connector {
+                transport: Transport::Bulk(Box::new(transport.clone())),
+                here: None,
+            };
+            let opened = Arc::new(RemoteBlobs::open(cache, Arc::new(bulk)).await?);
             remote = Some(opened.clone());
             opened
         }

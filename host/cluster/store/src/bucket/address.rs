@@ -85,7 +85,8 @@ mod http {
     use tokio_rustls::rustls::crypto::ring;
 
     use super::{Address, BlobFile, Body};
-    use crate::limits::{S3_PATIENCE, S3_SLOW_PATIENCE, transfer_time};
+    use crate::IdleTimer;
+    use crate::limits::{S3_PATIENCE, S3_SLOW_PATIENCE, unseen_time};
 
     pub(super) async fn get(address: &Address) -> io::Result<Body> {
         let client = client().read_timeout(S3_SLOW_PATIENCE).build();
@@ -95,12 +96,13 @@ mod http {
     }
 
     pub(super) async fn put(address: &Address, file: &BlobFile) -> io::Result<()> {
-        let patience = S3_SLOW_PATIENCE + transfer_time(file.bytes());
-        let client = client().timeout(patience).build();
+        let patience = S3_SLOW_PATIENCE + unseen_time(file.bytes());
+        let (client, timer) = (client().build(), IdleTimer::default());
         let request = client.map_err(hide_url)?.put(&address.url);
         let request = request.header(reqwest::header::CONTENT_LENGTH, file.bytes());
-        let body = reqwest::Body::wrap_stream(file.parts());
-        send(request.body(body), address).await.map(drop)
+        let body = reqwest::Body::wrap_stream(timer.watch(file.parts()));
+        let sent = send(request.body(body), address);
+        timer.run(patience, sent).await?.map(drop)
     }
 
     /// Transfers are few and large, so each has its own connection.

@@ -32,7 +32,7 @@ use super::resolver::CachingResolver;
 use crate::depot::BlobFile;
 use crate::limits::{
     ADDRESS_VALID_FOR, S3_ERROR_CHARS_MAX, S3_PART_BYTES, S3_PARTS_AT_ONCE, S3_PATIENCE,
-    S3_RETRIES, S3_SLOW_PATIENCE, S3_THROTTLE_PAUSE, S3_TRANSFER_TIMEOUT,
+    S3_RETRIES, S3_SLOW_PATIENCE, S3_THROTTLE_PAUSE, S3_TRANSFER_TIMEOUT, unseen_time,
 };
 
 /// The header with the digest that the store compares an upload with.
@@ -129,8 +129,10 @@ impl S3 {
             .map(drop)
             .map_err(|error| to_io(&error))
         });
-        let put = tokio::time::timeout(S3_PATIENCE, put).await;
-        put.map_err(|_| late(S3_PATIENCE))?
+        // The client shows no progress within a request.
+        let patience = S3_PATIENCE + unseen_time(bytes.len() as u64);
+        let put = tokio::time::timeout(patience, put).await;
+        put.map_err(|_| late(patience))?
     }
 
     /// Makes a small request, and counts it.
@@ -288,7 +290,8 @@ async fn send_parts(upload: &mut dyn MultipartUpload, file: &BlobFile) -> io::Re
             sending.next().await.transpose()?;
         }
         let part = file.read(index * S3_PART_BYTES, S3_PART_BYTES).await?;
-        sending.push(within(S3_SLOW_PATIENCE, upload.put_part(part.into())));
+        let patience = S3_SLOW_PATIENCE + unseen_time(S3_PART_BYTES);
+        sending.push(within(patience, upload.put_part(part.into())));
     }
     while sending.next().await.transpose()?.is_some() {}
     within(S3_SLOW_PATIENCE, upload.complete()).await.map(drop)

@@ -1,25 +1,27 @@
 //! Reads and stores blobs at one coordinator, with a circuit breaker.
 
 use std::fmt;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use async_trait::async_trait;
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::blobs_client::BlobsClient;
 use aureole_api::internal::v1::direct_client::DirectClient;
 use aureole_api::transfer;
-use aureole_store::{DepotError, Digest, Holder, HolderError, Part};
+use aureole_store::{DepotError, Digest, HolderError, IdleTimer, Part};
 use recloser::{AsyncRecloser, Recloser};
-use tokio::time::timeout;
+use tokio::time::{Instant, error::Elapsed, timeout};
 use tonic::transport::Channel;
 use tonic::{Code, Status};
 
-use crate::limits::{BLOB_CALL_TIMEOUT, BLOB_PUT_TIMEOUT, BREAKER_CALLS, BREAKER_WAIT};
+use super::pace::Pace;
+use crate::limits::{BLOB_SILENCE_MAX, BREAKER_CALLS, BREAKER_WAIT};
 
 /// One coordinator. Cheap to clone; clones share the breaker.
 #[derive(Clone)]
 pub(super) struct CoordinatorStore {
-    address: String,
+    pub(super) address: String,
+    pace: Arc<Mutex<Pace>>,
     client: BlobsClient<Channel>,
     direct: DirectClient<Channel>,
     /// Opens when half of the last calls failed; then nothing is sent for a while.
@@ -38,6 +40,7 @@ impl CoordinatorStore {
             .build();
         Self {
             address,
+            pace: Arc::new(Mutex::new(Pace::new())),
             client: BlobsClient::new(channel.clone()),
             direct: DirectClient::new(channel),
             breaker: breaker.into(),
@@ -56,8 +59,9 @@ impl CoordinatorStore {
         more_time: Duration,
     ) -> Result<(), DepotError> {
         let mut client = self.client.clone();
-        let put = async { client.put(messages).await.map(drop) };
-        self.call(BLOB_PUT_TIMEOUT + more_time, put)
+        let timer = IdleTimer::default();
+        let put = async { client.put(timer.watch(messages)).await.map(drop) };
+        self.call(timer.run(BLOB_SILENCE_MAX + more_time, put))
             .await
             .map_err(|status| self.refused(digest, &status))
     }
@@ -68,21 +72,20 @@ impl CoordinatorStore {
         };
         let mut client = self.client.clone();
         let has = async { client.has(request).await };
-        let reply = self.call(BLOB_CALL_TIMEOUT, has).await;
+        let reply = self.call(timeout(BLOB_SILENCE_MAX, has)).await;
         reply
             .map(|reply| reply.into_inner().has.contains(&true))
             .map_err(|status| self.refused(digest, &status))
     }
 
-    /// Runs a call with a timeout, unless the breaker is open.
+    /// Runs a call that has a timeout, unless the breaker is open.
     async fn call<T>(
         &self,
-        patience: Duration,
-        call: impl Future<Output = Result<T, Status>>,
+        call: impl Future<Output = Result<Result<T, Status>, Elapsed>>,
     ) -> Result<T, Status> {
         let bounded = async {
             let silent = |_| Status::deadline_exceeded("no answer in time");
-            timeout(patience, call).await.map_err(silent)?
+            call.await.map_err(silent)?
         };
         match self.breaker.call_with(is_failure, bounded).await {
             Ok(answer) => Ok(answer),
@@ -109,20 +112,23 @@ impl CoordinatorStore {
             },
         }
     }
-}
 
-#[async_trait]
-impl Holder for CoordinatorStore {
-    fn name(&self) -> String {
-        format!("coordinator {}", self.address)
+    pub(super) fn pace(&self) -> Pace {
+        self.pace
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .current()
     }
 
-    async fn part(
+    /// Reads as many bytes of a range as the link's rate allows at a time. `None` if there is no such blob.
+    pub(super) async fn read(
         &self,
         digest: &Digest,
         offset: u64,
         length: u64,
     ) -> Result<Option<Part>, HolderError> {
+        let length = length.min(self.pace().bytes);
+        let (timer, began) = (IdleTimer::default(), Instant::now());
         let request = v1::GetBlobRequest {
             digest: digest.as_bytes().to_vec(),
             offset,
@@ -130,10 +136,14 @@ impl Holder for CoordinatorStore {
         };
         let mut client = self.client.clone();
         let read = async {
-            let mut stream = client.get(request).await?.into_inner();
+            let mut stream = timer.watch(client.get(request).await?.into_inner());
             transfer::read_part(&mut stream, length).await
         };
-        match self.call(BLOB_CALL_TIMEOUT, read).await {
+        let answer = self.call(timer.run(BLOB_SILENCE_MAX, read)).await;
+        let bytes = answer.as_ref().map_or(0, |(_, bytes)| bytes.len() as u64);
+        let mut pace = self.pace.lock().unwrap_or_else(PoisonError::into_inner);
+        *pace = pace.current().after(bytes, began.elapsed());
+        match answer {
             Ok((total, bytes)) => Ok(Some(Part { total, bytes })),
             Err(status) if status.code() == Code::NotFound => Ok(None),
             // The coordinator found only damaged copies. That is a loss, not an outage to wait for.

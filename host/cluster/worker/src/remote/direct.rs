@@ -13,7 +13,7 @@ use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 use super::RemoteBlobs;
-use crate::limits::BLOB_PUT_TIMEOUT;
+use crate::limits::BLOB_SILENCE_MAX;
 use crate::{FileGroup, SharedFiles};
 
 /// Why a transfer failed. It is only logged.
@@ -44,6 +44,7 @@ fn noted<T>(what: &str, result: Result<T, Failure>) -> Option<T> {
 
 impl RemoteBlobs {
     pub(super) async fn get_directly(&self, digest: &Digest, max: u64) -> Option<Incoming> {
+        let _permit = self.inner.transfers.acquire().await;
         let got = async {
             let address = self.locate(digest, None).await?;
             let depot = self.inner.cache.depot();
@@ -54,6 +55,7 @@ impl RemoteBlobs {
 
     /// Returns whether the store has the blob now.
     pub(super) async fn put_directly(&self, digest: &Digest, file: &BlobFile) -> bool {
+        let _permit = self.inner.transfers.acquire().await;
         let put = async {
             let address = self.locate(digest, Some(file.bytes())).await?;
             Ok(address.upload(file).await?)
@@ -84,6 +86,7 @@ impl RemoteBlobs {
     /// Fetches a shared file, and checks its digest.
     async fn fetch_shared(&self, file: &OfferedFile) -> Result<BlobFile, Failure> {
         let depot = self.inner.cache.depot();
+        let _permit = self.inner.transfers.acquire().await;
         let fetched = file.address.download(depot, &file.digest, file.bytes);
         Ok(fetched.await?.file())
     }
@@ -104,6 +107,7 @@ impl RemoteBlobs {
             |mut client, it| async move { client.share(it).await },
         );
         if let Some(address) = reply.await?.address {
+            let _permit = self.inner.transfers.acquire().await;
             from_wire(address).upload(&copy.file()).await?;
         }
         Ok(())
@@ -130,7 +134,7 @@ impl RemoteBlobs {
     {
         let store = self.inner.in_order().into_iter().next();
         let client = store.ok_or("no coordinator is known")?.direct();
-        let reply = timeout(BLOB_PUT_TIMEOUT, call(client, request)).await??;
+        let reply = timeout(BLOB_SILENCE_MAX, call(client, request)).await??;
         Ok(reply.into_inner())
     }
 }
