@@ -44,6 +44,10 @@ pub(crate) const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Heartbeats in a row that a leader may leave unanswered.
 pub(crate) const HEARTBEATS_MISSED_MAX: u32 = 2;
 
+/// New connections that a heartbeat tries through a load balancer. Picking among seven members at random, all of them
+/// miss the leader less than once in a hundred times.
+pub(crate) const REDIALS_MAX: u32 = 32;
+
 /// The timeout for handing back attempts that did not end during a drain. It adds to the configured
 /// time for a stop.
 pub(crate) const HAND_BACK_TIMEOUT: Duration = Duration::from_secs(5);

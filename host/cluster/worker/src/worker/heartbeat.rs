@@ -20,7 +20,7 @@ use super::running::{AttemptKey, Ended, Running};
 use crate::Error;
 use crate::Provers;
 use crate::connect::Connect;
-use crate::limits::{HEARTBEAT_TIMEOUT, HEARTBEATS_MISSED_MAX};
+use crate::limits::{HEARTBEAT_TIMEOUT, HEARTBEATS_MISSED_MAX, REDIALS_MAX};
 
 /// The heartbeat thread.
 #[derive(Debug)]
@@ -93,7 +93,7 @@ impl HeartbeatSender {
 
     /// Sends heartbeats until this leader refuses one or stops answering.
     async fn beat_at(&self, leader: &Leader, caller: &Caller) {
-        let mut missed = 0;
+        let (mut missed, mut redials) = (0, 0);
         // Send the warm circuits again: the Join's list may predate the last proof.
         let mut told = None;
         loop {
@@ -101,9 +101,14 @@ impl HeartbeatSender {
             let news = (warm != told).then(|| warm.clone()).flatten();
             match self.call(leader, caller, news).await {
                 Ok(reply) => {
-                    missed = 0;
+                    (missed, redials) = (0, 0);
                     told = warm;
                     self.heed(&reply);
+                }
+                Err(status) if redials < REDIALS_MAX && is_behind_balancer(leader, &status) => {
+                    redials += 1;
+                    caller.hang_up(&leader.address);
+                    continue;
                 }
                 Err(status) => {
                     tracing::warn!(leader = &*leader.address, %status, "heartbeat failed");
@@ -152,6 +157,17 @@ impl HeartbeatSender {
             self.running.end(&lost, Ended::Lost);
         }
     }
+}
+
+/// Returns whether a follower answered at an address that is no member's own. The Join stream has another connection,
+/// which may still lead to the leader.
+fn is_behind_balancer(leader: &Leader, status: &Status) -> bool {
+    Redirect::of(status).is_some_and(|redirect| {
+        redirect
+            .coordinators
+            .iter()
+            .all(|it| **it != *leader.address)
+    })
 }
 
 #[cfg(test)]
