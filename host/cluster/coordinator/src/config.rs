@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use aureole_ledger::{Ceiling, Millis, Reading, TenantId};
 use aureole_telemetry::LeaderMeters;
@@ -89,7 +89,7 @@ pub trait Clock: Send + Sync + fmt::Debug + 'static {
 /// The operating system's clocks.
 #[derive(Clone, Copy, Debug)]
 pub struct SystemClock {
-    started: Instant,
+    started: Duration,
 }
 
 // === impl Config ===
@@ -142,7 +142,7 @@ impl Config {
 impl Default for SystemClock {
     fn default() -> Self {
         Self {
-            started: Instant::now(),
+            started: since_boot(),
         }
     }
 }
@@ -156,8 +156,25 @@ impl Clock for SystemClock {
                 Millis::try_from(time.as_millis()).unwrap_or(Millis::MAX)
             });
         Reading {
-            stopwatch: self.started.elapsed(),
+            stopwatch: since_boot().saturating_sub(self.started),
             wall,
         }
     }
+}
+
+/// Reads a monotonic clock that goes on while the machine sleeps. `Instant` stops then.
+#[allow(unsafe_code, reason = "the standard library lacks this clock")]
+fn since_boot() -> Duration {
+    #[cfg(target_os = "linux")]
+    let clock = libc::CLOCK_BOOTTIME;
+    #[cfg(not(target_os = "linux"))]
+    let clock = libc::CLOCK_MONOTONIC;
+    let mut time = libc::timespec {
+        tv_sec: 0,
+        tv_nsec: 0,
+    };
+    // SAFETY: The call only writes to `time`, which outlives it. It cannot fail for these clocks.
+    unsafe { libc::clock_gettime(clock, &raw mut time) };
+    Duration::from_secs(time.tv_sec.unsigned_abs())
+        + Duration::from_nanos(time.tv_nsec.unsigned_abs())
 }
