@@ -150,7 +150,7 @@ data_dir = "/var/lib/aureole"
 [cluster]
 id = {{ add .index 1 }}
 founding = "{{ $root.Values.coordinator.founding }}"
-listen = "0.0.0.0:7400"
+listen = "[::]:7400"
 secret_file = "/run/aureole/tls/secret"
 
 [cluster.members]
@@ -162,13 +162,13 @@ secret_file = "/run/aureole/tls/secret"
 dir = "/run/aureole/tls"
 
 [http]
-listen = "0.0.0.0:8080"
+listen = "[::]:8080"
 
 [access]
 bootstrap_key_file = "/run/aureole/tls/admin.hash"
 
 [metrics]
-listen = "0.0.0.0:9464"
+listen = "[::]:9464"
 {{- include "aureole.log" $root }}
 
 [receipts]
@@ -193,7 +193,7 @@ data_dir = "/var/lib/aureole"
 dir = "/run/aureole/tls"
 
 [http]
-listen = "0.0.0.0:8080"
+listen = "[::]:8080"
 {{- with .Values.gateway.origins }}
 origins = {{ toJson . }}
 {{- end }}
@@ -206,7 +206,7 @@ bootstrap_key_file = "/run/aureole/tls/admin.hash"
 {{- include "aureole.tokens" . }}
 
 [metrics]
-listen = "0.0.0.0:9464"
+listen = "[::]:9464"
 {{- include "aureole.log" . }}
 {{- include "aureole.traces" . }}
 {{ end }}
@@ -229,7 +229,7 @@ drain_ms = {{ mul (sub .Values.worker.graceSeconds 20) 1000 }}
 {{- end }}
 
 [metrics]
-listen = "0.0.0.0:9464"
+listen = "[::]:9464"
 {{- include "aureole.log" . }}
 {{- include "aureole.limits" . }}
 {{- include "aureole.traces" . }}

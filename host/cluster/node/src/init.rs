@@ -181,7 +181,7 @@ fn coordinator(folder: &Path, plan: &Plan, index: usize) -> Result<Config, Confi
         && let Some((_, port)) = address.rsplit_once(':')
     {
         // A host name may resolve to any interface of its machine, so listen on all.
-        config.cluster.listen = format!("0.0.0.0:{port}").parse().ok();
+        config.cluster.listen = format!("[::]:{port}").parse().ok();
     }
     config.validate()
 }
@@ -228,6 +228,8 @@ mod tests {
             secrets.push(std::fs::read(config.secret_file()).unwrap());
             log_keys.push(std::fs::read(config.log_key_file()).unwrap());
         }
+        let named = Config::load(&created.coordinators[1]).unwrap();
+        assert_eq!(named.cluster.listen, "[::]:7400".parse().ok());
         secrets.dedup();
         log_keys.dedup();
         assert_eq!(log_keys.len(), 1);

@@ -514,7 +514,7 @@ fn rates(config: &Config) -> Rates {
 
 async fn bind(address: SocketAddr) -> Result<TcpListener, StartError> {
     let listen = |source| StartError::Listen { address, source };
-    TcpListener::bind(address).await.map_err(listen)
+    acceptor::listen(address).await.map_err(listen)
 }
 
 /// The most slots that a worker takes by default; also the most that `worker.slots` may name.

@@ -152,7 +152,7 @@ impl Cluster {
             refused(
                 "cluster.advertise",
                 &address,
-                "which is a host name, not an IP address: set cluster.listen, such as \"0.0.0.0:7400\"",
+                "which is a host name, not an IP address: set cluster.listen, such as \"[::]:7400\"",
             )
         })
     }

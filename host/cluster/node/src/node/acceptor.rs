@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::pin::Pin;
 use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, ready};
@@ -16,7 +16,7 @@ use std::time::Duration;
 use aureole_gateway::network;
 use futures::{Stream, stream};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, Sleep, sleep};
 use tonic::transport::server::{Connected, TcpConnectInfo};
@@ -28,6 +28,9 @@ const PAUSE: Duration = Duration::from_millis(200);
 /// two seconds with a timeout of three. But pings start only after the client's preface, so they
 /// never catch a peer that shows no certificate and then stays silent.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
+
+/// Connections that wait in the kernel to be accepted: as many as a gateway serves.
+const BACKLOG: u32 = 1024;
 
 /// One permit of the total limit, and one of the limit for the peer's address.
 type Permits = [OwnedSemaphorePermit; 2];
@@ -51,6 +54,20 @@ struct Acceptor {
     silence_max: Duration,
     /// Whether the last connection was refused, so that the warning is logged only once.
     full: bool,
+}
+
+/// Listens on an address. `[::]` means every address of both IP versions, or of IPv4 on a machine without IPv6.
+pub(super) async fn listen(address: SocketAddr) -> io::Result<TcpListener> {
+    if address.ip() != Ipv6Addr::UNSPECIFIED {
+        return TcpListener::bind(address).await;
+    }
+    let Ok(socket) = TcpSocket::new_v6() else {
+        return TcpListener::bind((Ipv4Addr::UNSPECIFIED, address.port())).await;
+    };
+    socket2::SockRef::from(&socket).set_only_v6(false)?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(BACKLOG)
 }
 
 /// The stream of accepted connections, at most `most` at a time. Further ones are closed, and their

@@ -47,7 +47,7 @@ pub(super) async fn bind(config: &Config) -> Result<Option<TcpListener>, StartEr
     let Some(address) = config.midnight.listen else {
         return Ok(None);
     };
-    let bound = TcpListener::bind(address).await.map(Some);
+    let bound = super::acceptor::listen(address).await.map(Some);
     bound.map_err(|error| StartError::MidnightListen(address, error))
 }
 
