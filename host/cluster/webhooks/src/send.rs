@@ -127,7 +127,7 @@ type Answer = (Response<Incoming>, AbortOnDropHandle<()>);
 // === impl Sender ===
 
 impl Sender {
-    /// A sender that trusts the world's authorities and, where a file is given, those in it.
+    /// A sender that trusts the public authorities, the machine's and, where a file is given, those in it.
     ///
     /// # Errors
     /// [`TrustError`] when the file cannot be used.
@@ -138,6 +138,7 @@ impl Sender {
     ) -> Result<Self, TrustError> {
         let mut roots = RootCertStore::empty();
         roots.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
+        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         if let Some(path) = authorities {
             add_file(&mut roots, path)?;
         }
