@@ -375,7 +375,7 @@ class Line(unittest.TestCase):
         goes_on = self.answer(202, b'{"state":"inspecting"}')
         url, heads = self.script(goes_on, goes_on, self.answer(200, b'{"state":"ready"}'))
         self.assertEqual(Aureole(url).upload(b"x", wait=600)["state"], "ready")
-        self.assertEqual([re.search(r"wait=(\d+)ms", head).group(1) for head in heads], ["50000"] * 3)
+        self.assertEqual([re.search(r"wait=(\d+)ms", head).group(1) for head in heads], ["45000"] * 3)
 
     def test_events_go_on_where_they_broke_off(self):
         first = b'id: a\nevent: task\ndata: {"state":"running"}\n\n: alive\n\nevent: stopping\ndata: {}\n\n'

@@ -20,7 +20,7 @@ pub(crate) const IDEMPOTENCY_KEY: &str = "idempotency-key";
 
 /// The longest wait of one request: proxies close connections after a minute. Longer waits take
 /// several.
-pub(crate) const WAIT_MAX: Duration = Duration::from_secs(50);
+pub(crate) const WAIT_MAX: Duration = Duration::from_secs(45);
 
 /// The longest time that a node takes for a check. After it, the node answers `node.busy`.
 const CHECK_WAIT: Duration = Duration::from_secs(60);

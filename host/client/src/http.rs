@@ -24,9 +24,9 @@ pub(crate) const ANSWER_MAX: u64 = 2 * 1024 * 1024 * 1024;
 /// The time for establishing a connection.
 const CONNECT_MAX: Duration = Duration::from_secs(5);
 
-/// How long an unused connection is kept. Load balancers close theirs after 60 s and a node after 75 s, and a request
+/// How long an unused connection is kept. Load balancers close theirs after 50 or 60 s and a node after 75 s, and a request
 /// that meets such a close gets no answer.
-const IDLE_MAX: Duration = Duration::from_secs(50);
+const IDLE_MAX: Duration = Duration::from_secs(45);
 
 /// The default time that a node may be silent, in addition to any wait.
 const PATIENCE: Duration = Duration::from_secs(30);

@@ -139,7 +139,7 @@ async fn a_long_wait_takes_several_calls_none_longer_than_proxies_let_it_be() {
     let wait = Duration::from_secs(101);
     client(&base).task(TASK, wait).await.unwrap();
     let heads = server.await.unwrap();
-    for (head, wait) in heads.iter().zip(["50000ms", "50000ms", "1000ms"]) {
+    for (head, wait) in heads.iter().zip(["45000ms", "45000ms", "11000ms"]) {
         assert!(head.contains(&format!("?wait={wait} ")), "{head}");
     }
 }

@@ -81,7 +81,7 @@ export interface Abortable {
 }
 
 export interface Waiting {
-  /** Milliseconds, at most 50,000 for one answer. `upload` and `register` repeat the request until the time is over. */
+  /** Milliseconds, at most 45,000 for one answer. `upload` and `register` repeat the request until the time is over. */
   wait?: number;
   signal?: AbortSignal;
 }

@@ -372,7 +372,7 @@ test("a long wait takes several calls, none longer than proxies let it be", asyn
   const [at, heads] = await script(t, goesOn, goesOn, answer(200, '{"state":"ready"}'));
   const plugin = await new Aureole(at).upload(new Uint8Array(1), { wait: 600_000 });
   assert.equal(plugin.state, "ready");
-  assert.deepEqual(heads.map((head) => /wait=(\d+)ms/.exec(head)[1]), ["50000", "50000", "50000"]);
+  assert.deepEqual(heads.map((head) => /wait=(\d+)ms/.exec(head)[1]), ["45000", "45000", "45000"]);
 });
 
 test("events go on where they broke off", async (t) => {

@@ -40,7 +40,7 @@ pub(crate) fn is_unharmed(node: &Node) -> anyhow::Result<()> {
 
 /// Submits an input, and returns the status with the finished task or with its problem.
 ///
-/// A request waits 50 s at the most. On a busy machine, a plugin takes longer to use up its processor time.
+/// A request waits 45 s at the most. On a busy machine, a plugin takes longer to use up its processor time.
 pub(crate) fn ended(url: &str, plugin: &str, input: &str) -> anyhow::Result<(u16, Value)> {
     let answer = http::post_json(url, &format!("/api/v1/tasks/{plugin}?wait=50s"), input)?;
     let task = answer.json()?;

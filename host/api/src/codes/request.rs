@@ -17,8 +17,8 @@ codes! {
         "A query parameter is unknown, given twice, or has a value outside its range.",
         "Correct the parameter that the detail names.";
     WAIT = "request.wait", 422, "the wait is malformed or too long",
-        "`wait` is a duration with its unit, such as 30s or 500ms. The longest is 60s, and the node answers after 50 seconds at the latest.",
-        "Wait for 50s or less, and ask again while the answer is not final.";
+        "`wait` is a duration with its unit, such as 30s or 500ms. The longest is 60s, and the node answers after 45 seconds at the latest.",
+        "Wait for 45s or less, and ask again while the answer is not final.";
     CURSOR = "request.cursor", 422, "the cursor is invalid",
         "`before` must be the `next` value of an earlier page.",
         "Start again without a cursor.";

@@ -6,7 +6,7 @@ import { isHeaderValue, settings } from "./settings.mjs";
 
 const RESPONSE_MAX = 2 * 1024 * 1024 * 1024;
 /** The longest wait of one request, because proxies close connections after a minute. Longer waits take several. */
-const WAIT_MAX = 50_000;
+const WAIT_MAX = 45_000;
 /** The longest pause that a call sleeps through before a retry. A longer `Retry-After` goes to the caller. */
 const PAUSE_MAX = 30_000;
 /** A longer delay overflows `setTimeout`, which then fires at once. */

@@ -430,9 +430,9 @@ mod tests {
     #[test]
     fn the_node_answers_before_a_proxy_gives_up_however_long_it_may_wait() {
         for (asked, waits) in [
-            ("60s", 50_000),
-            ("51s", 50_000),
-            ("50s", 50_000),
+            ("60s", 45_000),
+            ("51s", 45_000),
+            ("50s", 45_000),
             ("7ms", 7),
         ] {
             let wait = wait(asked).or(Duration::ZERO);

@@ -14,9 +14,9 @@ pub const JSON_MAX: u64 = 8 * 1024 * 1024;
 /// connection.
 pub const JSON_IN_FLIGHT_MAX: u64 = 64 * 1024 * 1024;
 
-/// The longest that a request waits for a result. Proxies time out at 60 s and return their own
+/// The longest that a request waits for a result. HAProxy as packaged times out at 50 s, and returns its own
 /// 504.
-pub const WAIT_MAX: Duration = Duration::from_secs(50);
+pub const WAIT_MAX: Duration = Duration::from_secs(45);
 
 /// The largest `wait` that a client may send. It gets a response after [`WAIT_MAX`] at the latest.
 pub const WAIT_ASKED_MAX: Duration = Duration::from_secs(60);

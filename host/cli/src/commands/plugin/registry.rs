@@ -16,7 +16,7 @@ use crate::{print, progress};
 
 /// How long one request waits for the inspection. A node lets it wait a minute at the most, and many
 /// a proxy before it less.
-const INSPECTION_WAIT: Duration = Duration::from_secs(50);
+const INSPECTION_WAIT: Duration = Duration::from_secs(45);
 
 /// Uploads components, each with its inspection.
 pub(super) async fn upload(context: &Context, files: &[PathBuf]) -> anyhow::Result<()> {

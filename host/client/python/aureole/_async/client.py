@@ -227,7 +227,7 @@ class AsyncAureole(AsyncRequests):
         return await self._json(types.Task, "POST", "/tasks:together", body=body, key=key, patience=WORK_MAX)
 
     async def task(self, task: Reference, wait: float = 0) -> types.Task:
-        """One task. If it is unfinished, the node answers after up to `wait` seconds, at most 50."""
+        """One task. If it is unfinished, the node answers after up to `wait` seconds, at most 45."""
         return await self._json(types.Task, "GET", f"/tasks/{segment(task)}", wait=wait)
 
     async def tasks(self, **filters: Unpack[types.TaskFilter]) -> types.TaskPage:

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 D = TypeVar("D", bound=Document)
 
 # The longest wait of one request: proxies close connections after a minute. Longer waits take several.
-WAIT_MAX = 50.0
+WAIT_MAX = 45.0
 
 # The shortest time between two reads of a task, should a node answer before the wait is over.
 POLL_MIN = 0.1
