@@ -12,6 +12,7 @@ mod offer;
 mod power;
 mod provers;
 mod server;
+mod slowed;
 mod status;
 mod store;
 mod traffic;
@@ -36,6 +37,7 @@ use crate::wait::eventually;
 
 pub use audit::Verdict;
 pub use server::Server;
+pub use slowed::{Part, SlowCluster};
 pub use status::Status;
 pub use store::Store;
 pub use traffic::{Acknowledged, Recorded, Traffic, TrafficProfile};
@@ -84,6 +86,8 @@ pub struct Layout {
     pub services: String,
     /// Whether no other cluster of this process may run meanwhile, because something is timed.
     pub alone: bool,
+    /// Whether it may run beside any number of other clusters, because its test limits them.
+    pub side_by_side: bool,
     /// Which executable founds the cluster and runs at first; this build's unless given.
     pub program: Option<PathBuf>,
     /// Whether the coordinators have the loopback addresses `127.64.65.1`, `127.64.65.2` and so on, so
@@ -136,6 +140,7 @@ impl Default for Layout {
             metrics: false,
             services: String::new(),
             alone: false,
+            side_by_side: false,
             program: None,
             lasting: false,
             own_ceremony: false,
@@ -167,7 +172,11 @@ impl Cluster {
         layout: Layout,
         put: impl FnOnce(&Path) -> anyhow::Result<()>,
     ) -> anyhow::Result<Self> {
-        let turns = if layout.alone { AT_A_TIME } else { 1 };
+        let turns = if layout.alone {
+            AT_A_TIME
+        } else {
+            u32::from(!layout.side_by_side)
+        };
         let turn = TURNS.acquire_many(turns).await?;
         leftovers::sweep(&std::env::temp_dir())?;
         let folder = tempfile::Builder::new()

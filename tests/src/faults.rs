@@ -27,8 +27,8 @@ const VARIABLE: &str = "AUREOLE_FAULTS_FILE";
 /// The variable in which it finds the file for its notes on writes and syncs.
 const NOTES: &str = "AUREOLE_NOTES_FILE";
 
-/// Numbers of eight bytes in the control file: four orders, four counts.
-const NUMBERS: usize = 8;
+/// Numbers of eight bytes in the control file: five orders, five counts.
+const NUMBERS: usize = 10;
 
 /// One node's faults: none at first.
 #[derive(Debug)]
@@ -49,6 +49,8 @@ pub struct FaultCounts {
     pub writes_failed: u64,
     /// Looks at the clock that showed another time.
     pub clocks_shifted: u64,
+    /// Look-ups of names that took longer.
+    pub lookups_delayed: u64,
 }
 
 /// The orders, by their places in the control file.
@@ -58,6 +60,7 @@ enum Order {
     SyncError = 1,
     WriteError = 2,
     ClockOffset = 3,
+    LookupDelay = 4,
 }
 
 // === impl Faults ===
@@ -120,6 +123,14 @@ impl Faults {
         self.order(Order::SyncDelay, i64::try_from(by.as_micros())?)
     }
 
+    /// From now on every look-up of a name takes this much longer.
+    ///
+    /// # Errors
+    /// See [`Faults::slow_disk`].
+    pub fn slow_lookups(&self, by: Duration) -> anyhow::Result<()> {
+        self.order(Order::LookupDelay, i64::try_from(by.as_micros())?)
+    }
+
     /// From now on no sync returns until the disk is healed.
     ///
     /// # Errors
@@ -166,6 +177,7 @@ impl Faults {
             Order::SyncError,
             Order::WriteError,
             Order::ClockOffset,
+            Order::LookupDelay,
         ] {
             self.order(order, 0)?;
         }
@@ -191,6 +203,7 @@ impl Faults {
             syncs_failed: next(),
             writes_failed: next(),
             clocks_shifted: next(),
+            lookups_delayed: next(),
         })
     }
 

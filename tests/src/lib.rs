@@ -31,6 +31,7 @@ mod faults;
 pub mod http;
 mod inputs;
 mod key;
+mod line;
 pub mod linear;
 pub mod midnight;
 mod native;

@@ -62,7 +62,12 @@ impl Cluster {
     /// What a worker shows to coordinators, and whom it trusts.
     pub(super) fn tls_of(&self, worker: &str) -> anyhow::Result<ClientTlsConfig> {
         let number = worker.trim_start_matches('w');
-        let folder = self.folder().join(format!("cluster/worker-{number}/tls"));
+        self.tls_in(&format!("cluster/worker-{number}/tls"))
+    }
+
+    /// A client's TLS settings, with the certificate in a folder of the cluster.
+    pub(super) fn tls_in(&self, folder: &str) -> anyhow::Result<ClientTlsConfig> {
+        let folder = self.folder().join(folder);
         let read = |file: &str| fs::read(folder.join(file));
         Ok(ClientTlsConfig::new()
             .ca_certificate(Certificate::from_pem(read("ca.pem")?))

@@ -1,4 +1,4 @@
-/* Loaded into a node by the testkit (LD_PRELOAD): makes the disk slow, hang, fail or fill up, and the
+/* Loaded into a node by the testkit (LD_PRELOAD): makes the disk slow, hang, fail or fill up, look-ups slow, and the
  * wall clock wrong, as the control file says. The testkit writes the file's first half; this writes how
  * often each fault really happened into the second. The product itself knows nothing of it.
  *
@@ -10,6 +10,7 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,10 +26,12 @@ struct control {
     volatile int64_t sync_errno;
     volatile int64_t write_errno;
     volatile int64_t clock_offset_ms;
+    volatile int64_t lookup_delay_us;
     volatile int64_t syncs_delayed;
     volatile int64_t syncs_failed;
     volatile int64_t writes_failed;
     volatile int64_t clocks_shifted;
+    volatile int64_t lookups_delayed;
     volatile int64_t writes; /* noted so far, over all lives of the node */
 };
 
@@ -236,4 +239,17 @@ int clock_gettime(clockid_t clock, struct timespec *now) {
         now->tv_nsec = nanos;
     }
     return result;
+}
+
+typedef int (*lookup_fn)(const char *, const char *, const struct addrinfo *, struct addrinfo **);
+
+int getaddrinfo(const char *host, const char *service, const struct addrinfo *hints,
+                struct addrinfo **found) {
+    REAL(lookup_fn, "getaddrinfo");
+    int64_t delay = control->lookup_delay_us;
+    if (delay > 0) {
+        COUNT(lookups_delayed);
+        usleep((useconds_t)delay);
+    }
+    return real(host, service, hints, found);
 }

@@ -38,6 +38,7 @@ mod same;
 mod secrets;
 mod slow;
 mod story;
+mod sweep;
 mod unequal;
 mod verifying;
 mod webhooks;

@@ -1,12 +1,13 @@
 //! With its default settings, a cluster keeps its leader on slow disks and links, and elects another if that one dies.
+//! A leader that alone is slow hands over. `sweep.rs` has whole ranges.
 #![cfg(target_os = "linux")]
 
 use std::time::{Duration, Instant};
 
 use anyhow::ensure;
 use aureole_client::rest::TenantRequest;
-use aureole_tests::cluster::{Cluster, Layout};
-use aureole_tests::{Random, eventually};
+use aureole_tests::cluster::{Cluster, Layout, Part, SlowCluster};
+use aureole_tests::{Random, eventually, http};
 
 const SYNC: Duration = Duration::from_secs(1);
 const ROUND_TRIP: Duration = Duration::from_millis(200);
@@ -95,4 +96,93 @@ async fn members_with_one_fast_and_one_slow_disk_elect_a_leader() -> anyhow::Res
     let mut cluster = coordinators(false).await?;
     slow_down(&cluster, &[cluster.follower().await?])?;
     keeps_and_replaces_its_leader(&mut cluster).await
+}
+
+async fn with_one_worker(part: Part) -> anyhow::Result<SlowCluster> {
+    let layout = Layout {
+        workers: 1,
+        metrics: true,
+        ..Layout::default()
+    };
+    SlowCluster::start(layout, part).await
+}
+
+/// Slows the leader and a follower alike, so that only the third member is a good heir.
+async fn hands_over_and_names(part: Part, amount: u64, label: &str) -> anyhow::Result<()> {
+    let slowed = with_one_worker(part).await?;
+    let cluster = &slowed.cluster;
+    let (leader, heir) = (cluster.leader().await?, cluster.follower().await?);
+    for name in cluster.coordinators().iter().filter(|it| **it != heir) {
+        slowed.slow(name, part, amount)?;
+    }
+    let id = leader.trim_start_matches('c');
+    let series = format!("aureole_slow_part_seconds{{member=\"{id}\",part=\"{label}\"}}");
+    eventually(
+        "the fast member to lead, and to name the slow one",
+        || async {
+            slowed.prove(&heir).await?;
+            let page = |path| {
+                anyhow::Ok(String::from_utf8(
+                    http::get(cluster.metrics(&heir)?, path)?.body,
+                )?)
+            };
+            let sentence = format!("member {id} is slow");
+            let is_named = page("/metrics")?.contains(&series)
+                && page("/health/ready")?.contains(&sentence)
+                && cluster.server(&leader)?.log()?.contains(&sentence);
+            Ok(slowed
+                .reign()
+                .await
+                .filter(|(_, now)| *now == heir && is_named)
+                .map(drop))
+        },
+    )
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_with_a_slow_disk_hands_over_to_the_only_fast_member() -> anyhow::Result<()> {
+    hands_over_and_names(Part::Disk, 1200, "disk").await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_far_from_the_object_store_hands_over_to_the_only_fast_member()
+-> anyhow::Result<()> {
+    hands_over_and_names(Part::Store, 2000, "object_store").await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_connections_and_an_election_wait_for_no_name_server() -> anyhow::Result<()> {
+    let mut slowed = with_one_worker(Part::Store).await?;
+    let (leader, follower) = (
+        slowed.cluster.leader().await?,
+        slowed.cluster.follower().await?,
+    );
+    for name in slowed.cluster.names() {
+        slowed.slow(&name, Part::Names, 600_000)?;
+        slowed.disconnect(&name);
+    }
+    slowed.cluster.server_mut(&leader)?.kill()?;
+    slowed.prove(&follower).await?;
+    ensure!(
+        slowed.slow(&follower, Part::Names, 0)? > 0,
+        "no look-up was slow"
+    );
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_worker_behind_a_load_balancer_stays_joined() -> anyhow::Result<()> {
+    let mut slowed = with_one_worker(Part::Delay).await?;
+    slowed.balance_worker()?;
+    let reign = slowed.reign().await;
+    for _ in 0..5 {
+        slowed.prove("c1").await?;
+    }
+    let log = slowed.cluster.server("w1")?.log()?;
+    let joins = log
+        .lines()
+        .filter(|it| it.contains("joined the coordinators") && it.contains("localhost"));
+    ensure!(joins.count() == 1 || slowed.reign().await != reign, "{log}");
+    Ok(())
 }
