@@ -9,6 +9,8 @@
 //! line is one JSON object; what comes before is for people.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
+mod slow;
+
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
@@ -44,6 +46,7 @@ async fn main() -> anyhow::Result<()> {
         None => 10,
     };
     ensure!(kills > 0, "give at least one kill");
+    let slow = slow::measure().await?;
     let layout = Layout {
         log: "warn",
         ..Layout::default()
@@ -69,7 +72,7 @@ async fn main() -> anyhow::Result<()> {
         cluster.start_server(&leader)?;
         cluster.ready().await?;
     }
-    report(gaps, least)
+    report(gaps, least, &slow)
 }
 
 /// Prepares the circuit that keeps the workers busy.
@@ -192,7 +195,11 @@ fn accepted(cluster: &Cluster, killed: &str, kill: usize) -> anyhow::Result<()> 
     Ok(())
 }
 
-fn report(mut gaps: Vec<f64>, provers_at_work: f64) -> anyhow::Result<()> {
+fn report(
+    mut gaps: Vec<f64>,
+    provers_at_work: f64,
+    slow: &serde_json::Value,
+) -> anyhow::Result<()> {
     gaps.sort_by(f64::total_cmp);
     let at = |share: usize| {
         let last = gaps.len() - 1;
@@ -209,6 +216,7 @@ fn report(mut gaps: Vec<f64>, provers_at_work: f64) -> anyhow::Result<()> {
     println!();
     let line = json!({
         "bench": "failover",
+        "slow": slow,
         "kills": gaps.len(),
         "median_s": median,
         "p99_s": p99,
