@@ -42,12 +42,18 @@ fn in_config(config: &Value, address: &Address) -> anyhow::Result<Option<DockerC
         .unwrap_or_default();
     login.retain(|_, value| value != "");
     // The library compares only host names, so it gets a file with nothing but the closest entries.
-    let narrowed = json!({
-        "auths": {server: login},
-        "credHelpers": closest("credHelpers").map(|helper| json!({server: helper})),
-        "credsStore": config["credsStore"].as_str().filter(|it| !it.is_empty()),
-    });
-    match docker_credential::get_credential_from_reader(narrowed.to_string().as_bytes(), server) {
+    let helper = closest("credHelpers").map(|helper| json!({server: helper}));
+    let store = config["credsStore"].as_str().filter(|it| !it.is_empty());
+    let read = |auths: Value| {
+        let narrowed = json!({"auths": auths, "credHelpers": helper, "credsStore": store});
+        docker_credential::get_credential_from_reader(narrowed.to_string().as_bytes(), server)
+    };
+    // As in docker, a helper's login wins over one that was left in the file.
+    let found = match read(json!({})) {
+        Err(_) if helper.is_none() && !login.is_empty() => read(json!({server: login})),
+        found => found,
+    };
+    match found {
         Ok(found) => Ok(Some(found)),
         Err(CredentialRetrievalError::NoCredentialConfigured) => Ok(None),
         // A helper's output may contain a secret, so it is never shown.
