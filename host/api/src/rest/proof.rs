@@ -15,7 +15,10 @@ pub type PublicInputs = BTreeMap<String, Elements>;
 /// Answers have `0x` and 64 lower-case hex digits. Requests may also have fewer digits, or decimal digits.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[serde(untagged)]
+#[serde(
+    untagged,
+    expecting = "a public input must be a string of digits in quotes, or a list of such strings"
+)]
 pub enum Elements {
     /// Exactly one.
     One(#[cfg_attr(feature = "schema", schemars(regex(pattern = form::ELEMENT)))] String),

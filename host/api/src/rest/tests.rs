@@ -143,3 +143,9 @@ fn done_failed_and_cancelled_are_final() {
 fn microseconds_keep_their_digits_as_milliseconds() {
     assert_eq!(Timings::millis(1_234_567).to_string(), "1234.567");
 }
+
+#[test]
+fn a_number_as_a_public_input_is_refused_with_the_right_form() {
+    let read = serde_json::from_str::<crate::rest::PublicInputs>(r#"{"lo": 18}"#);
+    assert!(read.is_err_and(|it| it.to_string().contains("digits in quotes")));
+}
