@@ -396,7 +396,10 @@ impl Answer {
         if self.status.is_success() {
             return Ok(self);
         }
-        Err(self.foreign("neither a success nor a problem document"))
+        Err(self.foreign(match self.status.as_u16() {
+            413 => "a proxy refused the body as too large: raise its limit, such as nginx's client_max_body_size",
+            _ => "neither a success nor a problem document",
+        }))
     }
 
     pub(crate) fn json<T: DeserializeOwned>(&self) -> Result<T, Error> {

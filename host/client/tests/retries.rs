@@ -287,3 +287,10 @@ async fn an_unused_connection_is_given_up_before_a_node_or_a_load_balancer_close
         );
     }
 }
+
+#[tokio::test]
+async fn a_proxys_limit_on_bodies_is_named() {
+    let (base, _server) = script(vec!["HTTP/1.1 413 X\r\n\r\n<html>".to_owned()]).await;
+    let error = client(&base).task(TASK, Duration::ZERO).await.unwrap_err();
+    assert!(error.to_string().contains("raise its limit"), "{error}");
+}

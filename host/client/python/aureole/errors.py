@@ -149,6 +149,10 @@ def _refusal(status: int, problem: Any, retry_after: float | None = None, advice
     kind = _BY_STATUS.get(status, general)
     if not isinstance(problem, dict):
         message = f"status {status}, and the answer does not come from an Aureole node"
+        if status == 413:
+            message = (
+                "a proxy refused the body as too large: raise its limit, such as nginx's client_max_body_size"
+            )
         return kind(message, None, status, None, retry_after)
     message = _sentence(problem, f"status {status}") + advice
     return kind(message, problem.get("code"), status, problem, retry_after)

@@ -96,6 +96,10 @@ class BlockingClient(unittest.TestCase):
             self.client(script.url, retries=0).submit("merkle", {})
         self.assertEqual(lost.exception.idempotency_key, script.requests[0].headers["idempotency-key"])
 
+    def test_a_proxys_limit_on_bodies_is_named(self):
+        with self.assertRaisesRegex(aureole.InvalidRequest, "raise its limit"):
+            self.client(Script(self, response(413, b"<html>")).url, retries=0).me()
+
     def test_each_status_has_its_class(self):
         for status, kind in {
             302: aureole.BadResponse,

@@ -91,9 +91,11 @@ const BY_STATUS = new Map([
  */
 export function refusal(status, problem, { retryAfter, advice = "" } = {}) {
   const Kind = BY_STATUS.get(status) ?? (status >= 500 ? ServerError : status >= 400 ? InvalidRequest : BadResponse);
-  const message = problem
-    ? sentence(problem, `status ${status}`) + advice
-    : `status ${status}, and the answer does not come from an Aureole node`;
+  const foreign =
+    status === 413
+      ? "a proxy refused the body as too large: raise its limit, such as nginx's client_max_body_size"
+      : `status ${status}, and the answer does not come from an Aureole node`;
+  const message = problem ? sentence(problem, `status ${status}`) + advice : foreign;
   return new Kind(message, { code: problem?.code, status, problem, retryAfter });
 }
 
