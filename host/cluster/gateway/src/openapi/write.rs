@@ -62,7 +62,7 @@ pub(super) fn document(operations: &[Operation]) -> Value {
             "description": ABOUT,
             "license": {"name": "MIT OR Apache-2.0", "identifier": "MIT OR Apache-2.0"},
         },
-        "servers": [{"url": "/"}],
+        "servers": [{"url": "."}],
         "tags": TAGS.map(|name| json!({"name": name})),
         "paths": paths,
         "components": {
