@@ -8,8 +8,7 @@ use crate::{
     Arithmetic, Field, Integer, Wiped,
     field::{bit_length, bits_from},
     jobs,
-    lanes::{LANES, Lanes, Vector, each_lane},
-    wiped,
+    lanes::{AnyVector, LANES, Lanes, Row, Slice, SliceMut, Vectors, each_lane},
 };
 
 /// Vectors that one thread takes at a time: enough to outweigh an inversion or a hand-over.
@@ -26,31 +25,44 @@ fn light_job(vectors: usize) -> usize {
 #[derive(Clone)]
 pub struct Column<F> {
     pub(crate) lanes: Lanes<F>,
-    pub(crate) vectors: Wiped<Vector>,
+    pub(crate) vectors: Vectors,
 }
 
 impl<F: Field> Column<F> {
-    /// Bytes that one element takes.
-    pub const ELEMENT_BYTES: usize = size_of::<Vector>() / LANES;
+    /// The most bytes that one element takes, in any arithmetic of this target.
+    pub const ELEMENT_BYTES: usize = size_of::<AnyVector<F>>() / LANES;
+
+    /// Bytes that one element takes in an arithmetic.
+    #[must_use]
+    pub fn element_bytes(arithmetic: Arithmetic) -> usize {
+        Lanes::<F>::new(arithmetic).height() * size_of::<Row>() / LANES
+    }
 
     /// So many zeros.
     #[must_use]
     pub fn zeros(arithmetic: Arithmetic, rows: usize) -> Self {
-        let size = light_job(rows / LANES);
-        let vectors = jobs::tabulate(rows / LANES, size, |_| Vector::default());
-        Self {
-            lanes: Lanes::new(arithmetic),
-            vectors: Wiped(vectors),
-        }
-    }
-
-    fn tabulate(lanes: Lanes<F>, rows: usize, vector: impl Fn(usize) -> Vector + Sync) -> Self {
-        let vectors = Wiped(jobs::tabulate(rows / LANES, JOB, vector));
+        let (lanes, count) = (Lanes::new(arithmetic), rows / LANES);
+        let vectors = Vectors::zeros(lanes, count, light_job(count));
         Self { lanes, vectors }
     }
 
+    /// `write` gets each index with its vector, which has zeros.
+    pub(crate) fn tabulate(
+        lanes: Lanes<F>,
+        rows: usize,
+        write: impl Fn(usize, &mut [Row]) + Sync,
+    ) -> Self {
+        let mut column = Self::zeros(lanes.arithmetic, rows);
+        column.change(JOB, &|start, mut vectors| {
+            for (index, vector) in (start..).zip(vectors.iter_mut()) {
+                write(index, vector);
+            }
+        });
+        column
+    }
+
     /// Changes the vectors in jobs of `size`. `work` gets the index of a job's first vector.
-    fn change(&mut self, size: usize, work: &(dyn Fn(usize, &mut [Vector]) + Sync)) {
+    fn change(&mut self, size: usize, work: &(dyn Fn(usize, SliceMut<'_>) + Sync)) {
         let parts = self.vectors.chunks_mut(size).enumerate();
         jobs::each(parts, |(job, vectors)| work(job * size, vectors));
     }
@@ -71,12 +83,11 @@ impl<F: Field> Column<F> {
         integer: impl Fn(usize) -> Integer + Sync,
     ) -> Self {
         let lanes = Lanes::<F>::new(arithmetic);
-        Self::tabulate(lanes, rows, |index| {
-            if LANES * index >= given {
-                return Vector::default();
+        Self::tabulate(lanes, rows, |index, out| {
+            if LANES * index < given {
+                let given = |row: usize| if row < given { integer(row) } else { [0; 4] };
+                lanes.load_integers(out, &each_lane(|lane| given(LANES * index + lane)));
             }
-            let given = |row: usize| if row < given { integer(row) } else { [0; 4] };
-            lanes.load_integers(&each_lane(|lane| given(LANES * index + lane)))
         })
     }
 
@@ -86,10 +97,10 @@ impl<F: Field> Column<F> {
         let mut column = Self::zeros(arithmetic, rows);
         let lanes = column.lanes;
         let step = lanes.splat(ratio.power(LANES));
-        column.change(JOB, &|start, vectors| {
+        column.change(JOB, &|start, mut vectors| {
             let mut next = lanes.geometric(first * ratio.power(start * LANES), ratio);
-            for vector in vectors {
-                *vector = next;
+            for vector in vectors.iter_mut() {
+                lanes.copy(vector, &next);
                 lanes.mul(&mut next, vector, &step);
             }
         });
@@ -102,8 +113,8 @@ impl<F: Field> Column<F> {
         let lanes = terms[0].1.lanes;
         let mut sum = Self::zeros(lanes.arithmetic, terms[0].1.rows());
         let weights = Vec::from_iter(terms.iter().map(|(weight, _)| lanes.multiplier(*weight)));
-        sum.change((JOB / terms.len()).max(JOB / 16), &|start, sums| {
-            let mut product = Vector::default();
+        sum.change((JOB / terms.len()).max(JOB / 16), &|start, mut sums| {
+            let mut product = AnyVector::<F>::default();
             for (terms, weights) in terms.chunks(2).zip(weights.chunks(2)) {
                 for (index, sum) in (start..).zip(sums.iter_mut()) {
                     let first = &terms[0].1.vectors[index];
@@ -117,7 +128,7 @@ impl<F: Field> Column<F> {
                                 &weights[1],
                             );
                         }
-                        None if terms[0].0 == F::ONE => product = *first,
+                        None if terms[0].0 == F::ONE => lanes.copy(&mut product, first),
                         None => lanes.scale(&mut product, first, &weights[0]),
                     }
                     lanes.add_assign(sum, &product);
@@ -130,9 +141,9 @@ impl<F: Field> Column<F> {
     /// Adds another column, row by row.
     pub fn add_column(&mut self, other: &Self) {
         let lanes = self.lanes;
-        self.change(light_job(other.vectors.len()), &|start, sums| {
-            for (sum, other) in sums.iter_mut().zip(&other.vectors[start..]) {
-                lanes.add_assign(sum, other);
+        self.change(light_job(other.vectors.len()), &|start, mut sums| {
+            for (index, sum) in (start..other.vectors.len()).zip(sums.iter_mut()) {
+                lanes.add_assign(sum, &other.vectors[index]);
             }
         });
     }
@@ -140,9 +151,9 @@ impl<F: Field> Column<F> {
     /// Multiplies by another column, row by row.
     pub fn multiply(&mut self, other: &Self) {
         let lanes = self.lanes;
-        self.change(JOB, &|start, products| {
-            for (product, other) in products.iter_mut().zip(&other.vectors[start..]) {
-                lanes.mul_assign(product, other);
+        self.change(JOB, &|start, mut products| {
+            for (index, product) in (start..other.vectors.len()).zip(products.iter_mut()) {
+                lanes.mul_assign(product, &other.vectors[index]);
             }
         });
     }
@@ -155,7 +166,7 @@ impl<F: Field> Column<F> {
         let digits = Vec::from_iter(places.map(|bit| bits_from(exponent, bit) as usize % 16));
         let (first, rest) = digits.split_first().unwrap_or((&0, &[]));
         let largest = *digits.iter().max().unwrap_or(&0);
-        Self::tabulate(lanes, self.rows(), |index| {
+        Self::tabulate(lanes, self.rows(), |index, out| {
             let mut small = [one; 16];
             for digit in 0..largest {
                 small[digit + 1] = small[digit];
@@ -171,31 +182,28 @@ impl<F: Field> Column<F> {
                     lanes.mul_assign(&mut power, &small[*digit]);
                 }
             }
-            power
+            lanes.copy(out, &power);
         })
     }
 
     /// Each row less the next one. The last row stays. Where a value repeats, its steps are zero.
     #[must_use]
     pub fn steps(&self) -> Self {
-        let (lanes, zeros) = (self.lanes, Vector::default());
-        Self::tabulate(lanes, self.rows(), |index| {
-            let (own, mut step) = (&self.vectors[index], zeros);
-            lanes.shift(
-                &mut step,
-                own,
-                self.vectors.get(index + 1).unwrap_or(&zeros),
-                1,
-            );
-            lanes.sub_from(&mut step, own);
-            step
+        let (lanes, zeros) = (self.lanes, AnyVector::<F>::default());
+        Self::tabulate(lanes, self.rows(), |index, out| {
+            let next: &[Row] = match index + 1 < self.vectors.len() {
+                true => &self.vectors[index + 1],
+                false => &zeros,
+            };
+            lanes.shift(out, &self.vectors[index], next, 1);
+            lanes.sub_from(out, &self.vectors[index]);
         })
     }
 
     /// Drops it, and wipes it on all threads. `Drop` takes one, because it may run while a lock is held.
-    pub fn wipe(mut self) {
+    pub fn wipe(self) {
         let size = light_job(self.vectors.len());
-        jobs::each(self.vectors.vacate().chunks_mut(size), wiped::overwrite);
+        self.vectors.wipe(size);
     }
 
     /// The number of elements.
@@ -219,21 +227,22 @@ impl<F: Field> Column<F> {
     /// Overwrites the rows from `first_row` on.
     pub fn write(&mut self, first_row: usize, elements: &[F]) {
         let (lanes, skipped) = (self.lanes, first_row % LANES);
-        let vectors =
-            &mut self.vectors[first_row / LANES..(first_row + elements.len()).div_ceil(LANES)];
-        jobs::each(vectors.chunks_mut(JOB).enumerate(), |(job, vectors)| {
-            for (index, vector) in (job * JOB..).zip(vectors) {
+        let end = (first_row + elements.len()).div_ceil(LANES);
+        let mut vectors = self.vectors.slice_mut(first_row / LANES..end);
+        jobs::each(vectors.chunks_mut(JOB).enumerate(), |(job, mut vectors)| {
+            for (index, vector) in (job * JOB..).zip(vectors.iter_mut()) {
                 let from = (LANES * index).checked_sub(skipped);
-                *vector = match from.and_then(|from| elements[from..].first_chunk()) {
-                    Some(whole) => lanes.load_elements(whole),
+                match from.and_then(|from| elements[from..].first_chunk()) {
+                    Some(whole) => lanes.load_elements(vector, whole),
                     None => {
                         let old = lanes.elements(vector);
                         let new = |lane: usize| {
                             elements.get((LANES * index + lane).checked_sub(skipped)?)
                         };
-                        lanes.load_elements(&each_lane(|lane| *new(lane).unwrap_or(&old[lane])))
+                        let mixed = each_lane(|lane| *new(lane).unwrap_or(&old[lane]));
+                        lanes.load_elements(vector, &mixed);
                     }
-                };
+                }
             }
         });
     }
@@ -252,7 +261,7 @@ impl<F: Field> Column<F> {
 
     fn each<T: Copy + Default + Send>(
         &self,
-        lanes: impl Fn(&Vector) -> [T; LANES] + Sync + Send,
+        lanes: impl Fn(&[Row]) -> [T; LANES] + Sync + Send,
     ) -> Wiped<T> {
         let all = jobs::tabulate(self.vectors.len(), JOB, |index| lanes(&self.vectors[index]));
         Wiped(all.into_flattened())
@@ -262,9 +271,9 @@ impl<F: Field> Column<F> {
     pub fn scale(&mut self, first: F, ratio: F) {
         let lanes = self.lanes;
         let step = lanes.splat(ratio.power(LANES));
-        self.change(JOB, &|start, vectors| {
+        self.change(JOB, &|start, mut vectors| {
             let mut factor = lanes.geometric(first * ratio.power(start * LANES), ratio);
-            for vector in vectors {
+            for vector in vectors.iter_mut() {
                 lanes.mul_assign(vector, &factor);
                 if ratio != F::ONE {
                     lanes.mul_assign(&mut factor, &step);
@@ -281,14 +290,14 @@ impl<F: Field> Column<F> {
             .vectors
             .chunks_mut(JOB)
             .zip(divisors.vectors.chunks(JOB));
-        jobs::map::<_, _, Option<()>>(jobs, |(values, divisors)| {
+        jobs::map::<_, _, Option<()>>(jobs, |(mut values, divisors)| {
             let mut product = lanes.splat(F::ONE);
-            for (value, divisor) in values.iter_mut().zip(divisors) {
+            for (value, divisor) in values.iter_mut().zip(divisors.iter()) {
                 lanes.mul_assign(value, &product);
                 lanes.mul_assign(&mut product, divisor);
             }
             let mut inverse = lanes.inverse(&product)?;
-            for (value, divisor) in values.iter_mut().zip(divisors).rev() {
+            for (value, divisor) in values.iter_mut().zip(divisors.iter()).rev() {
                 lanes.mul_assign(value, &inverse);
                 lanes.mul_assign(&mut inverse, divisor);
             }
@@ -311,12 +320,15 @@ impl<F: Field> Column<F> {
     }
 
     /// Horner's rule in x^8, two vectors a step.
-    fn evaluate_part(&self, vectors: &[Vector], x: F) -> F {
+    fn evaluate_part(&self, vectors: Slice<'_>, x: F) -> F {
         let (lanes, step) = (self.lanes, x.power(LANES));
         let (one_step, two_steps) = (lanes.multiplier(step), lanes.multiplier(step.squared()));
-        let (pairs, last) = vectors.as_chunks();
-        let (mut sum, mut product) = (last.first().copied().unwrap_or_default(), Vector::default());
-        for [low, high] in pairs.iter().rev() {
+        let [mut sum, mut product] = [AnyVector::<F>::default(); 2];
+        if vectors.len() % 2 == 1 {
+            lanes.copy(&mut sum, &vectors[vectors.len() - 1]);
+        }
+        for pair in (0..vectors.len() / 2).rev() {
+            let (low, high) = (&vectors[2 * pair], &vectors[2 * pair + 1]);
             lanes.scale_pair(&mut product, &sum, &two_steps, high, &one_step);
             lanes.add(&mut sum, &product, low);
         }

@@ -8,7 +8,7 @@ use std::{
 
 use crate::{
     Arithmetic, Field,
-    lanes::{LANES, Lanes, Vector},
+    lanes::{AnyVector, LANES, Lanes, Row},
 };
 
 /// Operations that are timed at once, and how often. The fastest run counts.
@@ -64,9 +64,9 @@ impl Multiplications {
         let lanes = Lanes::<F>::new(Arithmetic::fastest());
         let a = lanes.geometric(F::ONE + F::ONE, -F::ONE - F::ONE);
         let m = lanes.multiplier(F::ONE + F::ONE);
-        let best = |operation: &dyn Fn(&mut Vector, &Vector)| {
+        let best = |operation: &dyn Fn(&mut [Row], &[Row])| {
             let run = |_| {
-                let (mut out, start) = (Vector::default(), Instant::now());
+                let (mut out, start) = (AnyVector::<F>::default(), Instant::now());
                 (0..OPERATIONS).for_each(|_| operation(black_box(&mut out), black_box(&a)));
                 start.elapsed()
             };

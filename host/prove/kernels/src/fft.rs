@@ -10,7 +10,7 @@ use crate::{
     Arithmetic, Column, Field, ScalarField,
     column::JOB,
     jobs,
-    lanes::{LANES, Lanes, Multiplier, Packed, Vector},
+    lanes::{AnyVector, LANES, Lanes, Multiplier, Packed, Row, SliceMut, Vectors, each_lane},
     powers,
 };
 
@@ -54,7 +54,7 @@ struct Twiddles<F> {
 enum Twiddle<'a> {
     One,
     Prepared(&'a Multiplier),
-    Plain(&'a Vector),
+    Plain(&'a [Row]),
 }
 
 /// The factors of the first pass, for a transform that multiplies input i by `scale * shift^i`.
@@ -241,10 +241,11 @@ impl<F: Field> Twiddles<F> {
         // Transform i goes to the vector with the reversed index. So the eight of a group go to the same place in
         // each eighth of the output, and a job owns one range of each eighth.
         let job_groups = groups.min(JOB / LANES);
-        let jobs = jobs::across(output.vectors.chunks_mut(groups), job_groups);
-        jobs::each(jobs.into_iter().enumerate(), |(job, ranges)| {
-            let mut results = [Vector::default(); LANES];
-            let Ok([a, b, c, d, e, f, g, h]) = <[_; LANES]>::try_from(ranges) else {
+        let eighths = output.vectors.chunks_mut(groups);
+        let jobs = jobs::across(eighths.map(|eighth| eighth.into_chunks(job_groups)));
+        jobs::each(jobs.into_iter().enumerate(), |(job, mut ranges)| {
+            let mut results = [AnyVector::<F>::default(); LANES];
+            let [a, b, c, d, e, f, g, h] = &mut ranges[..] else {
                 return;
             };
             for at in 0..job_groups {
@@ -254,22 +255,23 @@ impl<F: Field> Twiddles<F> {
                     &input.vectors,
                     reversed(job * job_groups + at, groups),
                 );
-                let places = &mut [
+                let places = [
                     &mut a[at], &mut e[at], &mut c[at], &mut g[at], &mut b[at], &mut f[at],
                     &mut d[at], &mut h[at],
                 ];
-                self.lanes.transpose(places, &results);
+                self.lanes
+                    .transpose(places, each_lane(|row| &*results[row]));
             }
         });
-        self.second_pass(&mut output.vectors, 0);
+        self.second_pass(output.vectors.all_mut(), 0);
     }
 
     /// The weighted transforms of eight points whose first point is in vector `group`.
     fn first_pass(
         &self,
-        out: &mut [Vector; LANES],
+        out: &mut [AnyVector<F>; LANES],
         weights: &Weights<F>,
-        input: &[Vector],
+        input: &Vectors,
         group: usize,
     ) {
         let (lanes, stride) = (self.lanes, input.len() / LANES);
@@ -279,7 +281,7 @@ impl<F: Field> Twiddles<F> {
                 &mut out[reversed(eighth, LANES)],
             );
             if eighth == 0 || weights.shift == F::ONE {
-                *to = *from;
+                lanes.copy(to, from);
             } else {
                 lanes.scale(to, from, before);
             }
@@ -290,7 +292,10 @@ impl<F: Field> Twiddles<F> {
                     0 => Twiddle::One,
                     _ => Twiddle::Prepared(&self.eighths[reversed(block, 4)]),
                 };
-                self.butterflies(vectors.split_at_mut(size / 2), twiddle);
+                let (low, high) = vectors.split_at_mut(size / 2);
+                for (a, b) in low.iter_mut().zip(high) {
+                    self.butterfly(a, b, twiddle);
+                }
             }
         }
         for (result, after) in out.iter_mut().zip(&weights.after) {
@@ -299,7 +304,7 @@ impl<F: Field> Twiddles<F> {
     }
 
     /// The transforms in the lanes, from bit-reversed to natural order. Depth first, so that it stays in the cache.
-    fn second_pass(&self, vectors: &mut [Vector], block: usize) {
+    fn second_pass(&self, mut vectors: SliceMut<'_>, block: usize) {
         let length = vectors.len();
         if length > JOB {
             let count = BLOCKS_MAX.min(length / JOB);
@@ -307,38 +312,39 @@ impl<F: Field> Twiddles<F> {
                 vectors.chunks_mut(length / count).zip(count * block..),
                 |(part, block)| self.second_pass(part, block),
             );
-            let ranges = jobs::across(vectors.chunks_mut(length / count), 2 * JOB / count);
+            let parts = vectors.chunks_mut(length / count);
+            let ranges = jobs::across(parts.map(|part| part.into_chunks(2 * JOB / count)));
             return jobs::each(ranges, |mut parts| self.join(&mut parts, block));
         }
-        let mut scratch = Vector::default();
-        self.in_cache(vectors, block, &mut scratch);
+        let mut scratch = AnyVector::<F>::default();
+        self.in_cache(&mut vectors, block, &mut scratch);
     }
 
-    fn in_cache(&self, vectors: &mut [Vector], block: usize, scratch: &mut Vector) {
-        let (low, high) = vectors.split_at_mut(vectors.len() / 2);
+    fn in_cache(&self, vectors: &mut SliceMut<'_>, block: usize, scratch: &mut AnyVector<F>) {
+        let (low, high) = &mut vectors.halves();
         if low.len() > 1 {
             self.in_cache(low, 2 * block, scratch);
             self.in_cache(high, 2 * block + 1, scratch);
         }
-        self.butterflies((low, high), self.twiddle(block, scratch));
+        self.butterflies(low, high, self.twiddle(block, scratch));
     }
 
     /// The last levels of a block's transform. `parts` has the same range of each of its transformed parts.
-    fn join(&self, parts: &mut [&mut [Vector]], block: usize) {
+    fn join(&self, parts: &mut [SliceMut<'_>], block: usize) {
         let (low, high) = parts.split_at_mut(parts.len() / 2);
         if low.len() > 1 {
             self.join(low, 2 * block);
             self.join(high, 2 * block + 1);
         }
-        let mut scratch = Vector::default();
+        let mut scratch = AnyVector::<F>::default();
         let twiddle = self.twiddle(block, &mut scratch);
         for (low, high) in low.iter_mut().zip(high) {
-            self.butterflies((low, high), twiddle);
+            self.butterflies(low, high, twiddle);
         }
     }
 
     #[inline(always)]
-    fn twiddle<'a>(&'a self, block: usize, scratch: &'a mut Vector) -> Twiddle<'a> {
+    fn twiddle<'a>(&'a self, block: usize, scratch: &'a mut [Row]) -> Twiddle<'a> {
         match self.prepared.get(block) {
             Some(_) if block == 0 => Twiddle::One,
             Some(prepared) => Twiddle::Prepared(prepared),
@@ -349,24 +355,25 @@ impl<F: Field> Twiddles<F> {
         }
     }
 
-    /// Gentleman and Sande's butterfly on the two halves: `(a + b, (a - b) * twiddle)`.
-    fn butterflies(&self, (low, high): (&mut [Vector], &mut [Vector]), twiddle: Twiddle<'_>) {
+    fn butterflies(&self, low: &mut SliceMut<'_>, high: &mut SliceMut<'_>, twiddle: Twiddle<'_>) {
+        for index in 0..low.len() {
+            self.butterfly(&mut low[index], &mut high[index], twiddle);
+        }
+    }
+
+    /// Gentleman and Sande's butterfly: `(a + b, (a - b) * twiddle)`.
+    #[inline(always)]
+    fn butterfly(&self, a: &mut [Row], b: &mut [Row], twiddle: Twiddle<'_>) {
         let lanes = self.lanes;
-        for (a, b) in low.iter_mut().zip(high) {
-            match twiddle {
-                Twiddle::One => {
-                    let old = *a;
-                    lanes.add_assign(a, b);
-                    lanes.sub_from(b, &old);
-                }
-                Twiddle::Prepared(twiddle) => {
-                    lanes.butterfly(a, b);
-                    lanes.scale_assign(b, twiddle);
-                }
-                Twiddle::Plain(twiddle) => {
-                    lanes.butterfly(a, b);
-                    lanes.mul_assign(b, twiddle);
-                }
+        match twiddle {
+            Twiddle::One => lanes.sum_and_difference(a, b),
+            Twiddle::Prepared(twiddle) => {
+                lanes.butterfly(a, b);
+                lanes.scale_assign(b, twiddle);
+            }
+            Twiddle::Plain(twiddle) => {
+                lanes.butterfly(a, b);
+                lanes.mul_assign(b, twiddle);
             }
         }
     }

@@ -30,16 +30,13 @@ pub(crate) fn ranges(count: usize, size: usize) -> impl Iterator<Item = Range<us
     (0..count.div_ceil(size)).map(move |job| job * size..count.min((job + 1) * size))
 }
 
-/// Cuts slices of one length into ranges of `size`. Returns, for each range, that part of every slice.
-pub(crate) fn across<'a, T>(
-    slices: impl Iterator<Item = &'a mut [T]>,
-    size: usize,
-) -> Vec<Vec<&'a mut [T]>> {
-    let mut ranges = Vec::new();
-    for slice in slices {
-        ranges.resize_with(slice.len().div_ceil(size), Vec::new);
-        for (range, part) in ranges.iter_mut().zip(slice.chunks_mut(size)) {
-            range.push(part);
+/// Takes the parts of some slices that were cut alike. Returns the first part of every slice, then the second, and so on.
+pub(crate) fn across<T>(slices: impl Iterator<Item = impl Iterator<Item = T>>) -> Vec<Vec<T>> {
+    let mut ranges: Vec<Vec<T>> = Vec::new();
+    for (index, part) in slices.flat_map(Iterator::enumerate) {
+        match ranges.get_mut(index) {
+            Some(range) => range.push(part),
+            None => ranges.push(vec![part]),
         }
     }
     ranges

@@ -14,8 +14,8 @@ pub use self::{
     cosets::Extrapolated,
 };
 use crate::{
-    Column, Field, Wiped, jobs,
-    lanes::{LANES, Lanes, Multiplier, Vector},
+    Column, Field, jobs,
+    lanes::{AnyVector, LANES, Lanes, Multiplier, Row, Slice, Vectors},
 };
 
 /// Vectors that an instruction works on before the next one is read.
@@ -69,13 +69,13 @@ struct Instruction {
 }
 
 /// What instructions read.
-struct Machine<'a, F> {
+struct Machine<'a, F: Field> {
     lanes: Lanes<F>,
-    columns: &'a [&'a [Vector]],
-    constants: &'a [Vector],
+    columns: &'a [Slice<'a>],
+    constants: &'a [AnyVector<F>],
     /// The same constants, for products.
     multipliers: &'a [Multiplier],
-    registers: Vec<Wiped<Vector>>,
+    registers: Vec<Vectors>,
     /// The first vector of the batch.
     at: usize,
 }
@@ -83,8 +83,8 @@ struct Machine<'a, F> {
 /// An operand's vectors in one batch.
 #[derive(Clone, Copy)]
 struct Source<'a> {
-    vectors: &'a [Vector],
-    /// One, or zero for a constant.
+    rows: &'a [Row],
+    /// The rows of a vector, or zero for a constant.
     step: usize,
 }
 
@@ -106,12 +106,7 @@ impl<F: Field> Program<F> {
     ) -> Vec<Column<F>> {
         let zeros = |_| Column::zeros(like.arithmetic(), like.rows());
         let mut outputs: Vec<_> = self.outputs.iter().map(zeros).collect();
-        self.run_into(
-            &mut outputs,
-            |_, row, value| *row = *value,
-            parameters,
-            &column,
-        );
+        self.run_into(&mut outputs, Lanes::copy, parameters, &column);
         outputs
     }
 
@@ -138,16 +133,16 @@ impl<F: Field> Program<F> {
     fn run_into<'a>(
         &self,
         outputs: &mut [Column<F>],
-        store: fn(Lanes<F>, &mut Vector, &Vector),
+        store: fn(Lanes<F>, &mut [Row], &[Row]),
         parameters: &[F],
         column: &dyn Fn(usize) -> &'a Column<F>,
     ) {
         let Some((lanes, length)) = outputs.first().map(|it| (it.lanes, it.vectors.len())) else {
             return;
         };
-        let mut columns = vec![&[][..]; self.columns.last().map_or(0, |last| last + 1)];
+        let mut columns = vec![Slice::default(); self.columns.last().map_or(0, |last| last + 1)];
         for index in &self.columns {
-            columns[*index] = &column(*index).vectors;
+            columns[*index] = column(*index).vectors.slice(0..length);
         }
         let mut values: Vec<F> = Vec::with_capacity(self.uniform.len());
         for expression in &self.uniform {
@@ -161,14 +156,14 @@ impl<F: Field> Program<F> {
         let batch = BATCH.min(length);
         let least = JOB_OPERATIONS_MIN.div_ceil(self.instructions.len().max(1));
         let size = jobs::share(length / JOBS_OF_THREAD, least.next_multiple_of(batch));
-        let jobs = jobs::across(outputs.iter_mut().map(|it| &mut it.vectors[..]), size);
+        let jobs = jobs::across(outputs.iter_mut().map(|it| it.vectors.chunks_mut(size)));
         jobs::each(jobs::ranges(length, size).zip(jobs), |(own, mut ranges)| {
             let mut machine = Machine {
                 lanes,
                 columns: &columns,
                 constants: &constants,
                 multipliers: &multipliers,
-                registers: vec![Wiped(vec![Vector::default(); batch]); self.registers],
+                registers: vec![Vectors::zeros(lanes, batch, batch); self.registers],
                 at: 0,
             };
             for start in (0..own.len()).step_by(batch) {
@@ -202,8 +197,8 @@ impl<F> fmt::Debug for Program<F> {
 
 impl<'a> Source<'a> {
     #[inline(always)]
-    fn at(self, index: usize) -> &'a Vector {
-        &self.vectors[index * self.step]
+    fn at(self, index: usize) -> &'a [Row] {
+        &self.rows[index * self.step..]
     }
 }
 
@@ -212,12 +207,13 @@ impl<'a> Source<'a> {
 impl<F: Field> Machine<'_, F> {
     #[inline(always)]
     fn read(&self, operand: Operand) -> Source<'_> {
-        let (vectors, step) = match operand {
-            Operand::Register(register) => (&self.registers[register as usize][..], 1),
-            Operand::Column(column) => (&self.columns[column as usize][self.at..], 1),
-            Operand::Constant(constant) => (&self.constants[constant as usize..], 0),
+        let height = self.lanes.height();
+        let (rows, step) = match operand {
+            Operand::Register(register) => (self.registers[register as usize].rows_from(0), height),
+            Operand::Column(column) => (self.columns[column as usize].rows_from(self.at), height),
+            Operand::Constant(constant) => (&*self.constants[constant as usize], 0),
         };
-        Source { vectors, step }
+        Source { rows, step }
     }
 
     /// The operands of a product, if one of them is a constant.
@@ -234,9 +230,9 @@ impl<F: Field> Machine<'_, F> {
     #[inline(always)]
     fn binary(
         &self,
-        results: &mut [Vector],
+        results: &mut Vectors,
         [a, b]: [Operand; 2],
-        operation: impl Fn(Lanes<F>, &mut Vector, &Vector, &Vector),
+        operation: impl Fn(Lanes<F>, &mut [Row], &[Row], &[Row]),
     ) {
         let (lanes, a, b) = (self.lanes, self.read(a), self.read(b));
         for (index, out) in results.iter_mut().enumerate() {
@@ -245,7 +241,7 @@ impl<F: Field> Machine<'_, F> {
     }
 
     fn execute(&mut self, instruction: &Instruction) {
-        let mut results = std::mem::take(&mut self.registers[instruction.register].0);
+        let mut results = std::mem::take(&mut self.registers[instruction.register]);
         let lanes = self.lanes;
         match instruction.operation {
             Operation::Rotate { column, rotation } => {
@@ -287,6 +283,6 @@ impl<F: Field> Machine<'_, F> {
                 }
             }
         }
-        self.registers[instruction.register].0 = results;
+        self.registers[instruction.register] = results;
     }
 }

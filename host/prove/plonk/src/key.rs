@@ -197,7 +197,8 @@ impl<S: Scheme> ProvingKey<S> {
             self.generators.tables(&self.table_budget, S::SMALL_TABLES),
             quotient::shifts(&self.shape),
         );
-        let column = (self.domain.rows() * Column::<Scalar<S>>::ELEMENT_BYTES) as u64;
+        let element = Column::<Scalar<S>>::element_bytes(self.arithmetic());
+        let column = (self.domain.rows() * element) as u64;
         let all = (shifts.len().min(S::TABLE_COSETS_MAX) * self.coefficients.len()) as u64;
         // Small tables of generators save more time for their bytes, so some room stays for those of other sizes.
         let spared = u64::from(S::SMALL_TABLES) * (self.table_budget.limit() / 4);

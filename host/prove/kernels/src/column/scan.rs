@@ -6,7 +6,7 @@
 use super::{Column, JOB};
 use crate::{
     Field, jobs,
-    lanes::{LANES, Vector},
+    lanes::{AnyVector, LANES, Row, each_lane},
 };
 
 /// How a row changes the state. Each row is replaced by the state that it finds.
@@ -18,6 +18,10 @@ enum ScanOperation<F> {
     Horner(F),
 }
 
+/// Gets eight vectors, their state, and room for eight more.
+type SquareWork<'a, F> =
+    &'a (dyn Fn([&mut [Row]; LANES], &mut [Row], &mut [AnyVector<F>; LANES]) + Sync);
+
 impl<F: Field> Column<F> {
     /// Replaces each row by the product of the rows before it.
     pub fn accumulate_product(&mut self) {
@@ -27,7 +31,9 @@ impl<F: Field> Column<F> {
     /// Divides the polynomial with these coefficients by `X - root` for each root. Remainders are dropped.
     #[must_use]
     pub fn without_roots(&self, roots: &[F]) -> Self {
-        let mut quotient = Self::tabulate(self.lanes, self.rows(), |index| self.vectors[index]);
+        let mut quotient = Self::tabulate(self.lanes, self.rows(), |index, out| {
+            self.lanes.copy(out, &self.vectors[index]);
+        });
         for root in roots {
             quotient.scan(ScanOperation::Horner(*root));
         }
@@ -47,40 +53,40 @@ impl<F: Field> Column<F> {
                 ScanOperation::Horner(x.power(LANES)),
             ),
         };
-        let step = |state: &mut Vector, row: &Vector| {
-            lanes.mul_assign(state, x.as_ref().unwrap_or(row));
+        let step = |state: &mut [Row], row: &[Row]| {
+            lanes.mul_assign(state, x.as_deref().unwrap_or(row));
             if x.is_some() {
                 lanes.add_assign(state, row);
             }
         };
         // In a transposed square, each lane has eight rows that follow each other.
-        let mut each_square =
-            |eights: &mut Self, work: &(dyn Fn(&mut [Vector; LANES], &mut Vector) + Sync)| {
-                let parts = self.vectors.chunks_mut(JOB);
-                jobs::each(
-                    parts.zip(eights.vectors.chunks_mut(JOB / LANES)),
-                    |(part, states)| {
-                        for (square, state) in part.as_chunks_mut().0.iter_mut().zip(states) {
-                            work(square, state);
-                        }
-                    },
-                );
-            };
+        let mut each_square = |eights: &mut Self, work: SquareWork<'_, F>| {
+            let parts = self.vectors.chunks_mut(JOB);
+            let parts = parts.zip(eights.vectors.chunks_mut(JOB / LANES));
+            jobs::each(parts, |(mut part, mut states)| {
+                let (mut vectors, mut scratch) = (part.iter_mut(), [AnyVector::default(); LANES]);
+                for state in states.iter_mut() {
+                    let square = each_lane(|_| vectors.next().unwrap_or_default());
+                    work(square, state, &mut scratch);
+                }
+            });
+        };
         let mut eights = Self::zeros(lanes.arithmetic, rows / LANES);
-        each_square(&mut eights, &|square, state| {
-            let rows = *square;
-            lanes.transpose(&mut square.each_mut(), &rows);
-            *state = square[order[0]];
-            order[1..].iter().for_each(|row| step(state, &square[*row]));
+        each_square(&mut eights, &|mut square, state, rows| {
+            (0..LANES).for_each(|row| lanes.copy(&mut rows[row], square[row]));
+            let places = square.each_mut().map(|place| &mut **place);
+            lanes.transpose(places, each_lane(|row| &*rows[row]));
+            lanes.copy(state, square[order[0]]);
+            order[1..].iter().for_each(|row| step(state, square[*row]));
         });
         eights.scan(of_eights);
-        each_square(&mut eights, &|square, state| {
-            let mut found = [*state; LANES];
+        each_square(&mut eights, &|square, state, found| {
+            lanes.copy(&mut found[order[0]], state);
             for pair in order.windows(2) {
-                step(state, &square[pair[0]]);
-                found[pair[1]] = *state;
+                step(state, square[pair[0]]);
+                lanes.copy(&mut found[pair[1]], state);
             }
-            lanes.transpose(&mut square.each_mut(), &found);
+            lanes.transpose(square, each_lane(|row| &*found[row]));
         });
     }
 

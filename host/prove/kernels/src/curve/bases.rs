@@ -134,7 +134,8 @@ impl<C: Curve> Bases<C> {
         let (lanes, plan) = (self.lanes, TablePlan::of::<C>(self.count, bytes)?);
         let size = jobs::share(self.count, LANES).clamp(JOB_POINTS[0], JOB_POINTS[1]);
         let mut points = jobs::tabulate(plan.copies * self.count, self.count, |_| Point::default());
-        let ranges = jobs::across(points.chunks_mut(self.count), size);
+        let copies = points.chunks_mut(self.count);
+        let ranges = jobs::across(copies.map(|copy| copy.chunks_mut(size)));
         let jobs = ranges
             .into_iter()
             .zip(self.points[..self.count].chunks(size));

@@ -5,7 +5,7 @@ use crate::{
     Coordinate,
     column::JOB,
     jobs,
-    lanes::{LANES, Lanes, VectorOf, Words, each_lane},
+    lanes::{AnyVector, LANES, Lanes, Words, each_lane},
 };
 
 /// A point in one cache line, or two for wide coordinates. The default stands for the identity: no point has y = 0.
@@ -19,14 +19,14 @@ pub(super) struct Point<F: Coordinate> {
 /// Eight points, none of which is the identity.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Points<F: Coordinate> {
-    pub(super) x: VectorOf<F>,
-    pub(super) y: VectorOf<F>,
+    pub(super) x: AnyVector<F>,
+    pub(super) y: AnyVector<F>,
 }
 
 /// Adds to a batch of points, and keeps the memory for that.
 pub(super) struct Adder<F: Coordinate> {
     lanes: Lanes<F>,
-    one: VectorOf<F>,
+    one: AnyVector<F>,
     /// For each addition, the x of the addend, and the slope's numerator times all earlier denominators.
     pending: Vec<Points<F>>,
 }
@@ -52,8 +52,8 @@ impl<F: Coordinate> Point<F> {
     pub(super) fn pack_all(lanes: Lanes<F>, points: &[Affine<F>]) -> Vec<Self> {
         let packed = jobs::tabulate(points.len().div_ceil(LANES), JOB, |index| {
             let point = |lane: usize| points.get(LANES * index + lane).unwrap_or(&points[0]);
-            let x = lanes.load_elements(&each_lane(|lane| point(lane).x));
-            let y = lanes.load_elements(&each_lane(|lane| point(lane).y));
+            let x = lanes.vector(&each_lane(|lane| point(lane).x));
+            let y = lanes.vector(&each_lane(|lane| point(lane).y));
             Points { x, y }.pack(lanes)
         });
         let mut packed = packed.into_flattened();
@@ -128,7 +128,7 @@ impl<F: Coordinate> Adder<F> {
         sums: &mut [Points<F>],
         addend: impl Fn(usize, &mut Points<F>),
     ) -> Option<()> {
-        let (lanes, mut product, mut factor) = (self.lanes, self.one, VectorOf::<F>::default());
+        let (lanes, mut product, mut factor) = (self.lanes, self.one, AnyVector::<F>::default());
         for (index, (sum, pending)) in sums.iter().zip(&mut self.pending).enumerate() {
             addend(index, pending);
             lanes.sub_factor(&mut factor, &pending.y, &sum.y);
@@ -144,7 +144,7 @@ impl<F: Coordinate> Adder<F> {
     /// Doubles each point. Returns `None` only for a point that is not on the curve.
     pub(super) fn double(&mut self, sums: &mut [Points<F>]) -> Option<()> {
         let (lanes, mut product) = (self.lanes, self.one);
-        let [mut factor, mut square, mut twice] = [VectorOf::<F>::default(); 3];
+        let [mut factor, mut square, mut twice] = [AnyVector::<F>::default(); 3];
         for (sum, pending) in sums.iter().zip(&mut self.pending) {
             pending.x = sum.x;
             lanes.square(&mut square, &sum.x);
@@ -163,12 +163,12 @@ impl<F: Coordinate> Adder<F> {
     fn finish(
         &self,
         sums: &mut [Points<F>],
-        product: &VectorOf<F>,
-        denominator: impl Fn(&mut VectorOf<F>, &Points<F>, &Points<F>),
+        product: &AnyVector<F>,
+        denominator: impl Fn(&mut AnyVector<F>, &Points<F>, &Points<F>),
     ) -> Option<()> {
         let lanes = self.lanes;
         let mut inverse = lanes.inverse(product)?;
-        let [mut factor, mut slope] = [VectorOf::<F>::default(); 2];
+        let [mut factor, mut slope] = [AnyVector::<F>::default(); 2];
         for (sum, pending) in sums.iter_mut().zip(&self.pending).rev() {
             lanes.mul(&mut slope, &pending.y, &inverse);
             denominator(&mut factor, sum, pending);

@@ -296,6 +296,12 @@ impl<F: Coordinate> Avx2<F> {
     }
 
     #[target_feature(enable = "avx2")]
+    pub(super) fn sum_and_difference(a: &mut VectorOf<F>, b: &mut VectorOf<F>) {
+        let (sum, difference) = (Self::sum(a, b), Self::difference(a, b));
+        (*a, *b) = (Self::reduced(&sum), Self::reduced(&difference));
+    }
+
+    #[target_feature(enable = "avx2")]
     pub(super) fn sub_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
         *out = Self::difference(a, b);
     }
@@ -320,7 +326,7 @@ impl<F: Coordinate> Avx2<F> {
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn transpose(out: &mut [&mut VectorOf<F>; LANES], rows: &[VectorOf<F>; LANES]) {
+    pub(super) fn transpose(out: [&mut VectorOf<F>; LANES], rows: [&VectorOf<F>; LANES]) {
         for limb in 0..Self::LIMBS {
             let mut words = [_mm256_setzero_si256(); LANES];
             unrolled!(row in [0 1 2 3 4 5 6 7] { words[row] = rows[row][limb]; });
@@ -381,11 +387,9 @@ impl<F: Coordinate> Avx2<F> {
 
     /// Integers below the prime, times a factor.
     #[target_feature(enable = "avx2")]
-    fn enter(integers: &[F::Words; LANES], factor: &Number) -> VectorOf<F> {
-        let mut a = VectorOf::<F>::default();
-        Self::unpack(&mut a, each_lane(|lane| &integers[lane]));
-        Self::mul_assign(&mut a, &limbs!(i => _mm256_set1_epi32(factor[i])));
-        a
+    fn enter(out: &mut VectorOf<F>, integers: &[F::Words; LANES], factor: &Number) {
+        Self::unpack(out, each_lane(|lane| &integers[lane]));
+        Self::mul_assign(out, &limbs!(i => _mm256_set1_epi32(factor[i])));
     }
 
     /// The lanes times a factor, as integers below the prime.

@@ -1,4 +1,4 @@
-//! The form of an element in every arithmetic but the scalar one, and the code that these arithmetics share.
+//! Short limbs, for multipliers of 32 bits, and the macros that the arithmetics share.
 //!
 //! An element x is held as an integer congruent to x * 2^(n b), in n signed limbs of b bits: 9 of 29, or 14 of 28.
 //! Row i of a vector has limb i of all eight elements. A *reduced* element lies between -p and p, and each limb is at
@@ -118,8 +118,8 @@ macro_rules! products {
 macro_rules! conversions {
     ($(#[$attribute:meta])*) => {
         $(#[$attribute])*
-        pub(super) fn load_elements(elements: &[F; LANES]) -> VectorOf<F> {
-            Self::enter(&each_lane(|lane| elements[lane].words()), &Limbs::<F>::FROM_LIBRARY)
+        pub(super) fn load_elements(out: &mut VectorOf<F>, elements: &[F; LANES]) {
+            Self::enter(out, &each_lane(|lane| elements[lane].words()), &Limbs::<F>::FROM_LIBRARY);
         }
 
         $(#[$attribute])*
@@ -129,8 +129,8 @@ macro_rules! conversions {
         }
 
         $(#[$attribute])*
-        pub(super) fn load_integers(integers: &[F::Words; LANES]) -> VectorOf<F> {
-            Self::enter(integers, &Limbs::<F>::FROM_INTEGER)
+        pub(super) fn load_integers(out: &mut VectorOf<F>, integers: &[F::Words; LANES]) {
+            Self::enter(out, integers, &Limbs::<F>::FROM_INTEGER);
         }
 
         $(#[$attribute])*

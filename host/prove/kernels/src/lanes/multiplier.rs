@@ -9,7 +9,10 @@
 
 use std::array::from_fn;
 
-use super::{Lanes, Vector, Words, width::Rows as _};
+use super::{
+    LANES, Lanes, Vector, Words,
+    width::{Bits, Rows as _, cast},
+};
 use crate::{
     Arithmetic, Field, Integer,
     field::{bits_from, power_of_two},
@@ -27,12 +30,18 @@ const BITS: usize = <Integer as Words>::LIMB_BITS;
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Multiplier {
     /// Lane i has W_i. The scalar arithmetic has w itself in every lane.
-    pub(super) first: Vector,
+    first: Vector,
     /// The limbs of W_8.
     last: [i32; LIMBS],
 }
 
 impl Multiplier {
+    /// The first rows, as the arithmetic that made them reads them.
+    #[inline(always)]
+    pub(super) fn first<T: Bits>(&self) -> &T {
+        &cast(&self.first.0)[0]
+    }
+
     /// Limb `column` of `W_i`.
     #[inline(always)]
     pub(super) fn limb(&self, i: usize, column: usize) -> i32 {
@@ -45,7 +54,7 @@ impl<F: Field> Lanes<F> {
     pub(crate) fn multiplier(self, constant: F) -> Multiplier {
         let mut multiplier = Multiplier::default();
         if self.arithmetic == Arithmetic::SCALAR {
-            multiplier.first = self.splat(constant);
+            self.load_elements(&mut multiplier.first.0, &[constant; LANES]);
             return multiplier;
         }
         // With an integer in Montgomery's place, a product's words are an integer too.
@@ -79,7 +88,7 @@ macro_rules! scalings {
 
         $(#[$attribute])*
         pub(super) fn scale_assign(a: &mut Vector, m: &Multiplier) {
-            Self::scaled::<false>(a, None, m, &m.first, m);
+            Self::scaled::<false>(a, None, m, m.first(), m);
         }
 
         $(#[$attribute])*

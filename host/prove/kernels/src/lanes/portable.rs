@@ -142,7 +142,7 @@ impl<F: Coordinate> Portable<F> {
         Self::plain(out, |i, lane, _| a.row(i)[lane] - b.row(i)[lane]);
     }
 
-    // These two make no copy of a vector, because a copy is a call out of WebAssembly.
+    // These three make no copy of a vector, because a copy is a call out of WebAssembly.
     #[inline(never)]
     pub(super) fn third_root(x: &mut VectorOf<F>, other: &VectorOf<F>, sum: &mut VectorOf<F>) {
         Self::reduced(sum, |i, lane, sum| sum - other.row(i)[lane]);
@@ -155,6 +155,12 @@ impl<F: Coordinate> Portable<F> {
     pub(super) fn butterfly(a: &mut VectorOf<F>, b: &mut VectorOf<F>) {
         Self::plain(b, |i, lane, b| a.row(i)[lane] - b);
         Self::reduced(a, |i, lane, a| 2 * a - b.row(i)[lane]);
+    }
+
+    #[inline(never)]
+    pub(super) fn sum_and_difference(a: &mut VectorOf<F>, b: &mut VectorOf<F>) {
+        Self::butterfly(a, b);
+        Self::reduced(b, |_, _, b| b);
     }
 
     #[inline(never)]
@@ -172,8 +178,8 @@ impl<F: Coordinate> Portable<F> {
     }
 
     #[inline(never)]
-    pub(super) fn transpose(out: &mut [&mut VectorOf<F>; LANES], rows: &[VectorOf<F>; LANES]) {
-        for (row, out) in out.iter_mut().enumerate() {
+    pub(super) fn transpose(out: [&mut VectorOf<F>; LANES], rows: [&VectorOf<F>; LANES]) {
+        for (row, out) in out.into_iter().enumerate() {
             Self::plain(out, |i, lane, _| rows[lane].row(i)[row]);
         }
     }
@@ -226,11 +232,9 @@ impl<F: Coordinate> Portable<F> {
 
     /// Integers below the prime, times a factor.
     #[inline(never)]
-    fn enter(integers: &[F::Words; LANES], factor: &Number) -> VectorOf<F> {
-        let mut a = VectorOf::<F>::default();
-        Self::unpack(&mut a, integers.each_ref());
-        Self::mul_assign(&mut a, &Self::spread(factor));
-        a
+    fn enter(out: &mut VectorOf<F>, integers: &[F::Words; LANES], factor: &Number) {
+        Self::unpack(out, integers.each_ref());
+        Self::mul_assign(out, &Self::spread(factor));
     }
 
     /// The lanes times a factor, as integers below the prime.

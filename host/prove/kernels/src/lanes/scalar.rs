@@ -1,15 +1,15 @@
 //! The operations of [`Lanes`](super::Lanes) in [64-bit words](super::words), one lane after another.
 //!
-//! A vector begins with its eight elements, each in Montgomery form. The larger fields of BLS12-381 are multiplied by
+//! A vector is its eight elements, each in Montgomery form. The larger fields of BLS12-381 are multiplied by
 //! their library, which has assembly for that. It takes no factors, so theirs are reduced.
 
 use std::marker::PhantomData;
 
-use super::{
-    LANES, Multiplier, Vector, VectorOf, Words, each_lane, limbs::products, multiplier::scalings,
-    words::Word,
-};
-use crate::{Coordinate, Field};
+use super::{LANES, Multiplier, each_lane, limbs::products, multiplier::scalings, words::Word};
+use crate::{Coordinate, Field, Integer};
+
+type Vector = [Integer; LANES];
+type VectorOf<F> = [<F as Coordinate>::Words; LANES];
 
 pub(super) struct Scalar<F>(PhantomData<F>);
 
@@ -23,7 +23,7 @@ impl<F: Field> Scalar<F> {
         c: &Vector,
         n: &Multiplier,
     ) {
-        Self::product::<false, PAIR>(out, a, &m.first, c, &n.first);
+        Self::product::<false, PAIR>(out, a, m.first(), c, n.first());
     }
 
     scalings!();
@@ -34,14 +34,14 @@ impl<F: Coordinate> Scalar<F> {
 
     #[inline(always)]
     fn get(a: &VectorOf<F>, lane: usize) -> &F::Words {
-        &F::Words::lanes(a)[lane]
+        &a[lane]
     }
 
     /// Writes word by word. A copy in wider steps would wait until the words have reached the cache.
     #[inline(always)]
     #[allow(unsafe_code, reason = "only a volatile write keeps its width")]
     fn set(out: &mut VectorOf<F>, lane: usize, value: F::Words) {
-        let places = F::Words::lanes_mut(out)[lane].as_mut();
+        let places = out[lane].as_mut();
         for (place, word) in places.iter_mut().zip(value.as_ref()) {
             // SAFETY: the pointer is a reference.
             unsafe { std::ptr::write_volatile(place, *word) };
@@ -173,6 +173,12 @@ impl<F: Coordinate> Scalar<F> {
         });
     }
 
+    pub(super) fn sum_and_difference(a: &mut VectorOf<F>, b: &mut VectorOf<F>) {
+        let old = *a;
+        Self::add_assign(a, b);
+        Self::sub_from(b, &old);
+    }
+
     pub(super) fn sub_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
         Self::update(out, |lane, _| {
             Self::difference_factor(Self::get(a, lane), Self::get(b, lane))
@@ -194,13 +200,13 @@ impl<F: Coordinate> Scalar<F> {
     }
 
     pub(super) fn shift(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>, by: usize) {
-        F::Words::lanes_mut(out)[..LANES - by].copy_from_slice(&F::Words::lanes(a)[by..LANES]);
-        F::Words::lanes_mut(out)[LANES - by..LANES].copy_from_slice(&F::Words::lanes(b)[..by]);
+        out[..LANES - by].copy_from_slice(&a[by..LANES]);
+        out[LANES - by..LANES].copy_from_slice(&b[..by]);
     }
 
-    pub(super) fn transpose(out: &mut [&mut VectorOf<F>; LANES], rows: &[VectorOf<F>; LANES]) {
-        for (lane, out) in out.iter_mut().enumerate() {
-            Self::update(out, |row, _| *Self::get(&rows[row], lane));
+    pub(super) fn transpose(out: [&mut VectorOf<F>; LANES], rows: [&VectorOf<F>; LANES]) {
+        for (lane, out) in out.into_iter().enumerate() {
+            Self::update(out, |row, _| *Self::get(rows[row], lane));
         }
     }
 
@@ -209,21 +215,21 @@ impl<F: Coordinate> Scalar<F> {
     }
 
     pub(super) fn pack(a: &VectorOf<F>) -> [F::Words; LANES] {
-        each_lane(|lane| F::Words::lanes(a)[lane])
+        *a
     }
 
-    pub(super) fn load_elements(elements: &[F; LANES]) -> VectorOf<F> {
-        let mut vector = VectorOf::<F>::default();
-        Self::update(&mut vector, |lane, _| elements[lane].words());
-        vector
+    pub(super) fn load_elements(out: &mut VectorOf<F>, elements: &[F; LANES]) {
+        Self::update(out, |lane, _| elements[lane].words());
     }
 
     pub(super) fn elements(a: &VectorOf<F>) -> [F; LANES] {
         each_lane(|lane| F::from_words(*Self::get(a, lane)))
     }
 
-    pub(super) fn load_integers(integers: &[F::Words; LANES]) -> VectorOf<F> {
-        Self::load_elements(&integers.map(|integer| F::from_canonical(integer.as_ref())))
+    pub(super) fn load_integers(out: &mut VectorOf<F>, integers: &[F::Words; LANES]) {
+        Self::update(out, |lane, _| {
+            F::from_canonical(integers[lane].as_ref()).words()
+        });
     }
 
     pub(super) fn integers(a: &VectorOf<F>) -> [F::Words; LANES] {
@@ -231,7 +237,7 @@ impl<F: Coordinate> Scalar<F> {
             return Self::elements(a).map(F::canonical);
         }
         let mut integers = [F::Words::default(); LANES];
-        for (integer, words) in integers.iter_mut().zip(F::Words::lanes(a)) {
+        for (integer, words) in integers.iter_mut().zip(a) {
             *integer = Word::<F>::divided(words.as_ref());
         }
         integers

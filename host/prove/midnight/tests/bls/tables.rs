@@ -45,7 +45,7 @@ fn a_keys_tables_are_at_most_ten_copies_of_the_generators_and_its_values_on_two_
     let shape = crate::circuit(|circuit| circuit.k = K).shape().clone();
     // Three more columns mark the first, the last and the usable rows.
     let columns = shape.fixed_columns + shape.selectors + shape.permutation_columns + 3;
-    let column = (Column::<Fq>::ELEMENT_BYTES as u64) << K;
+    let column = (Column::<Fq>::element_bytes(Arithmetic::fastest()) as u64) << K;
     assert_eq!(cosets, 2 * u64::from(columns) * column);
 }
 

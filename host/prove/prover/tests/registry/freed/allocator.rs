@@ -63,8 +63,9 @@ fn bytes(integer: Integer) -> Vec<u8> {
 
 /// The secret as an element of a field, and in the first row of a column whose next seven rows are zero.
 fn forms_in<F: Field>() -> [Vec<u8>; 2] {
-    let size = 8 * Column::<F>::ELEMENT_BYTES;
-    WATCHED.set((size, std::ptr::null()));
+    let size = 8 * Column::<F>::element_bytes(Arithmetic::fastest());
+    // A column takes whole cache lines.
+    WATCHED.set((size.next_multiple_of(64), std::ptr::null()));
     let column = Column::<F>::from_integers(Arithmetic::fastest(), 8, 1, |_| SECRET);
     let (_, block) = WATCHED.replace((0, std::ptr::null()));
     assert!(!block.is_null(), "a column has another size in memory");
