@@ -12,6 +12,8 @@ mod scaled;
 
 use std::{fmt::Debug, ops::Add};
 
+#[cfg(not(target_family = "wasm"))]
+pub(crate) use self::batch::{Adder, Points};
 pub use self::{
     bases::{Bases, TablePlan},
     lagrange::lagrange_basis,

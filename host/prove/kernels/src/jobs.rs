@@ -43,6 +43,7 @@ pub(crate) fn across<T>(slices: impl Iterator<Item = impl Iterator<Item = T>>) -
 }
 
 fn run(count: usize, job: &(dyn Fn(usize) + Sync)) {
+    let job = &|index| crate::rounding::to_nearest(|| job(index));
     if count < 2 {
         return (0..count).for_each(job);
     }

@@ -2,7 +2,7 @@
 //!
 //! Every kernel works on eight field elements at a time. [`Arithmetic`] chooses at run time how: with AVX-512,
 //! AVX2 or NEON, with plain limbs in WebAssembly, or with scalar words. All give the same results. All `unsafe` code
-//! of the prover is in this crate, in `field.rs`, `jobs.rs`, `wiped.rs`, `lanes.rs` and `lanes/`.
+//! of the prover is in this crate, in `field.rs`, `jobs.rs`, `rounding.rs`, `wiped.rs`, `lanes.rs` and `lanes/`.
 //!
 //! The kernels run on the rayon pool that they are called in. Their time depends on the values.
 
@@ -19,6 +19,7 @@ mod inverse;
 pub mod jobs;
 mod lanes;
 mod program;
+mod rounding;
 mod wiped;
 
 pub use column::Column;

@@ -5,7 +5,10 @@ mod copies;
 mod cosets;
 mod pairs;
 
-use std::{fmt, slice};
+use std::{
+    fmt,
+    slice::{self, ChunksMut},
+};
 
 use self::builder::Expression;
 pub use self::{
@@ -75,7 +78,7 @@ struct Machine<'a, F: Field> {
     constants: &'a [AnyVector<F>],
     /// The same constants, for products.
     multipliers: &'a [Multiplier],
-    registers: Vec<Vectors>,
+    registers: Vec<&'a mut [Row]>,
     /// The first vector of the batch.
     at: usize,
 }
@@ -158,12 +161,14 @@ impl<F: Field> Program<F> {
         let size = jobs::share(length / JOBS_OF_THREAD, least.next_multiple_of(batch));
         let jobs = jobs::across(outputs.iter_mut().map(|it| it.vectors.chunks_mut(size)));
         jobs::each(jobs::ranges(length, size).zip(jobs), |(own, mut ranges)| {
+            let count = batch * self.registers;
+            let mut registers = Vectors::zeros(lanes, count, count.max(1));
             let mut machine = Machine {
                 lanes,
                 columns: &columns,
                 constants: &constants,
                 multipliers: &multipliers,
-                registers: vec![Vectors::zeros(lanes, batch, batch); self.registers],
+                registers: registers.batches_mut(batch).collect(),
                 at: 0,
             };
             for start in (0..own.len()).step_by(batch) {
@@ -209,7 +214,7 @@ impl<F: Field> Machine<'_, F> {
     fn read(&self, operand: Operand) -> Source<'_> {
         let height = self.lanes.height();
         let (rows, step) = match operand {
-            Operand::Register(register) => (self.registers[register as usize].rows_from(0), height),
+            Operand::Register(register) => (&*self.registers[register as usize], height),
             Operand::Column(column) => (self.columns[column as usize].rows_from(self.at), height),
             Operand::Constant(constant) => (&*self.constants[constant as usize], 0),
         };
@@ -230,59 +235,57 @@ impl<F: Field> Machine<'_, F> {
     #[inline(always)]
     fn binary(
         &self,
-        results: &mut Vectors,
+        results: ChunksMut<'_, Row>,
         [a, b]: [Operand; 2],
         operation: impl Fn(Lanes<F>, &mut [Row], &[Row], &[Row]),
     ) {
         let (lanes, a, b) = (self.lanes, self.read(a), self.read(b));
-        for (index, out) in results.iter_mut().enumerate() {
+        for (index, out) in results.enumerate() {
             operation(lanes, out, a.at(index), b.at(index));
         }
     }
 
     fn execute(&mut self, instruction: &Instruction) {
-        let mut results = std::mem::take(&mut self.registers[instruction.register]);
-        let lanes = self.lanes;
+        let register = std::mem::take(&mut self.registers[instruction.register]);
+        let (lanes, results) = (self.lanes, register.chunks_mut(self.lanes.height()));
         match instruction.operation {
             Operation::Rotate { column, rotation } => {
                 // Lengths are powers of two, so a mask wraps a row around.
                 let column = self.columns[column];
                 let row = (LANES * self.at).wrapping_add_signed(rotation as isize);
                 let vector = |index: usize| &column[(row / LANES + index) & (column.len() - 1)];
-                for (index, out) in results.iter_mut().enumerate() {
+                for (index, out) in results.enumerate() {
                     lanes.shift(out, vector(index), vector(index + 1), row % LANES);
                 }
             }
-            Operation::Add(both) => self.binary(&mut results, both, Lanes::add),
-            Operation::Sub(both) => self.binary(&mut results, both, Lanes::sub),
-            Operation::AddFactor(both) => self.binary(&mut results, both, Lanes::add_factor),
-            Operation::SubFactor(both) => self.binary(&mut results, both, Lanes::sub_factor),
+            Operation::Add(both) => self.binary(results, both, Lanes::add),
+            Operation::Sub(both) => self.binary(results, both, Lanes::sub),
+            Operation::AddFactor(both) => self.binary(results, both, Lanes::add_factor),
+            Operation::SubFactor(both) => self.binary(results, both, Lanes::sub_factor),
             Operation::Mul(both) => match self.scaling(both) {
                 Some((a, m)) => {
-                    for (index, out) in results.iter_mut().enumerate() {
+                    for (index, out) in results.enumerate() {
                         lanes.scale(out, a.at(index), m);
                     }
                 }
-                None => self.binary(&mut results, both, Lanes::mul),
+                None => self.binary(results, both, Lanes::mul),
             },
             Operation::Square(a) => {
-                self.binary(&mut results, [a, a], |lanes, out, a, _| {
-                    lanes.square(out, a)
-                });
+                self.binary(results, [a, a], |lanes, out, a, _| lanes.square(out, a));
             }
             Operation::MulPair([a, b, c, d]) => {
                 if let Some(((a, m), (c, n))) = self.scaling([a, b]).zip(self.scaling([c, d])) {
-                    for (index, out) in results.iter_mut().enumerate() {
+                    for (index, out) in results.enumerate() {
                         lanes.scale_pair(out, a.at(index), m, c.at(index), n);
                     }
                 } else {
                     let [a, b, c, d] = [self.read(a), self.read(b), self.read(c), self.read(d)];
-                    for (index, out) in results.iter_mut().enumerate() {
+                    for (index, out) in results.enumerate() {
                         lanes.mul_pair(out, a.at(index), b.at(index), c.at(index), d.at(index));
                     }
                 }
             }
         }
-        self.registers[instruction.register] = results;
+        self.registers[instruction.register] = register;
     }
 }

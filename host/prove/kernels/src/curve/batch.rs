@@ -10,7 +10,7 @@ use crate::{
 
 /// A point in one cache line, or two for wide coordinates. The default stands for the identity: no point has y = 0.
 #[derive(Clone, Copy)]
-pub(super) struct Point<F: Coordinate> {
+pub(crate) struct Point<F: Coordinate> {
     x: F::Words,
     y: F::Words,
     _alignment: [<F::Words as Words>::Alignment; 0],
@@ -18,13 +18,13 @@ pub(super) struct Point<F: Coordinate> {
 
 /// Eight points, none of which is the identity.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Points<F: Coordinate> {
-    pub(super) x: AnyVector<F>,
-    pub(super) y: AnyVector<F>,
+pub(crate) struct Points<F: Coordinate> {
+    pub(crate) x: AnyVector<F>,
+    pub(crate) y: AnyVector<F>,
 }
 
 /// Adds to a batch of points, and keeps the memory for that.
-pub(super) struct Adder<F: Coordinate> {
+pub(crate) struct Adder<F: Coordinate> {
     lanes: Lanes<F>,
     one: AnyVector<F>,
     /// For each addition, the x of the addend, and the slope's numerator times all earlier denominators.
@@ -45,11 +45,11 @@ impl<F: Coordinate> Default for Point<F> {
 
 impl<F: Coordinate> Point<F> {
     #[inline]
-    pub(super) fn is_identity(&self) -> bool {
+    pub(crate) fn is_identity(&self) -> bool {
         self.y.as_ref().iter().all(|word| *word == 0)
     }
 
-    pub(super) fn pack_all(lanes: Lanes<F>, points: &[Affine<F>]) -> Vec<Self> {
+    pub(crate) fn pack_all(lanes: Lanes<F>, points: &[Affine<F>]) -> Vec<Self> {
         let packed = jobs::tabulate(points.len().div_ceil(LANES), JOB, |index| {
             let point = |lane: usize| points.get(LANES * index + lane).unwrap_or(&points[0]);
             let x = lanes.vector(&each_lane(|lane| point(lane).x));
@@ -62,7 +62,7 @@ impl<F: Coordinate> Point<F> {
     }
 
     /// The coordinates of each point that is not the identity.
-    pub(super) fn unpack_all(lanes: Lanes<F>, points: &[Self]) -> Vec<Option<Affine<F>>> {
+    pub(crate) fn unpack_all(lanes: Lanes<F>, points: &[Self]) -> Vec<Option<Affine<F>>> {
         let mut unpacked = Vec::with_capacity(points.len());
         for eight in points.chunks(LANES) {
             let vectors = Points::of(lanes, eight);
@@ -83,7 +83,7 @@ impl<F: Coordinate> Point<F> {
 
 impl<F: Coordinate> Points<F> {
     /// One to eight points. The first is repeated to fill the lanes.
-    pub(super) fn of(lanes: Lanes<F>, points: &[Point<F>]) -> Self {
+    pub(crate) fn of(lanes: Lanes<F>, points: &[Point<F>]) -> Self {
         let mut vectors = Self::default();
         vectors.unpack(
             lanes,
@@ -93,12 +93,12 @@ impl<F: Coordinate> Points<F> {
     }
 
     #[inline]
-    pub(super) fn unpack(&mut self, lanes: Lanes<F>, points: [&Point<F>; LANES]) {
+    pub(crate) fn unpack(&mut self, lanes: Lanes<F>, points: [&Point<F>; LANES]) {
         lanes.unpack(&mut self.x, each_lane(|lane| &points[lane].x));
         lanes.unpack(&mut self.y, each_lane(|lane| &points[lane].y));
     }
 
-    pub(super) fn pack(&self, lanes: Lanes<F>) -> [Point<F>; LANES] {
+    pub(crate) fn pack(&self, lanes: Lanes<F>) -> [Point<F>; LANES] {
         let (x, y) = (lanes.pack(&self.x), lanes.pack(&self.y));
         each_lane(|lane| Point {
             x: x[lane],
@@ -112,7 +112,7 @@ impl<F: Coordinate> Points<F> {
 
 impl<F: Coordinate> Adder<F> {
     /// For batches of up to so many vectors.
-    pub(super) fn new(lanes: Lanes<F>, vectors: usize) -> Self {
+    pub(crate) fn new(lanes: Lanes<F>, vectors: usize) -> Self {
         Self {
             lanes,
             one: lanes.splat(F::UNIT),
@@ -123,7 +123,7 @@ impl<F: Coordinate> Adder<F> {
     /// Adds to each sum the points that `addend` writes for its index.
     ///
     /// Returns `None` if a point meets itself or its negative, which points without a known relation never do.
-    pub(super) fn add(
+    pub(crate) fn add(
         &mut self,
         sums: &mut [Points<F>],
         addend: impl Fn(usize, &mut Points<F>),
@@ -142,7 +142,7 @@ impl<F: Coordinate> Adder<F> {
     }
 
     /// Doubles each point. Returns `None` only for a point that is not on the curve.
-    pub(super) fn double(&mut self, sums: &mut [Points<F>]) -> Option<()> {
+    pub(crate) fn double(&mut self, sums: &mut [Points<F>]) -> Option<()> {
         let (lanes, mut product) = (self.lanes, self.one);
         let [mut factor, mut square, mut twice] = [AnyVector::<F>::default(); 3];
         for (sum, pending) in sums.iter().zip(&mut self.pending) {

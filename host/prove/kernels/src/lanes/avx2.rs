@@ -68,7 +68,7 @@ impl Modulus {
 /// as many instructions again.
 #[target_feature(enable = "avx2")]
 #[inline]
-fn in_register(mut value: __m256i) -> __m256i {
+pub(super) fn in_register(mut value: __m256i) -> __m256i {
     // SAFETY: the assembly is a comment.
     unsafe { asm!("/* {0} */", inout(ymm_reg) value, options(nostack, preserves_flags)) };
     value
@@ -326,6 +326,10 @@ impl<F: Coordinate> Avx2<F> {
     }
 
     #[target_feature(enable = "avx2")]
+    #[allow(
+        clippy::needless_pass_by_value,
+        reason = "the references are written through"
+    )]
     pub(super) fn transpose(out: [&mut VectorOf<F>; LANES], rows: [&VectorOf<F>; LANES]) {
         for limb in 0..Self::LIMBS {
             let mut words = [_mm256_setzero_si256(); LANES];

@@ -27,7 +27,7 @@ pub(super) struct Avx512<F>(PhantomData<F>);
 /// Makes the compiler finish a value here. Otherwise it reorders the sums until they no longer fit the registers.
 #[target_feature(enable = "avx512f")]
 #[inline]
-fn in_register(mut value: __m512i) -> __m512i {
+pub(super) fn in_register(mut value: __m512i) -> __m512i {
     // SAFETY: the assembly is a comment.
     unsafe { asm!("/* {0} */", inout(zmm_reg) value, options(nomem, nostack, preserves_flags)) };
     value

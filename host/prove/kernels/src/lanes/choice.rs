@@ -2,6 +2,8 @@
 
 use std::{env, sync::OnceLock};
 
+use crate::Coordinate;
+
 /// The instructions that the kernels compute with. A value exists only if this processor has them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Arithmetic(pub(super) Kind);
@@ -9,22 +11,60 @@ pub struct Arithmetic(pub(super) Kind);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Scalar,
-    /// Limbs, which are multiplied in NEON on AArch64 and in plain integers elsewhere.
+    /// Short limbs, which are multiplied in NEON on AArch64 and in plain integers elsewhere.
     #[cfg(any(test, not(target_arch = "x86_64")))]
     Portable,
     #[cfg(target_arch = "x86_64")]
     Avx2,
+    #[cfg(target_arch = "x86_64")]
+    Fma,
     /// For multiplications. All other operations are those of AVX2.
     #[cfg(avx512)]
     Avx512,
+    #[cfg(avx512)]
+    Fma512,
+    #[cfg(avx512)]
+    Ifma,
+    /// IFMA with a plain model of its instructions.
+    #[cfg(all(test, target_arch = "x86_64"))]
+    IfmaModel,
+}
+
+/// What an element is written in.
+pub(super) enum Digits {
+    Words,
+    /// [Short limbs](super::limbs).
+    Short,
+    #[cfg(target_arch = "x86_64")]
+    Doubles,
+    #[cfg(all(any(test, avx512), target_arch = "x86_64"))]
+    Ifma,
+}
+
+impl Kind {
+    #[inline(always)]
+    pub(super) fn digits(self) -> Digits {
+        match self {
+            Self::Scalar => Digits::Words,
+            #[cfg(target_arch = "x86_64")]
+            Self::Fma => Digits::Doubles,
+            #[cfg(avx512)]
+            Self::Fma512 => Digits::Doubles,
+            #[cfg(avx512)]
+            Self::Ifma => Digits::Ifma,
+            #[cfg(all(test, target_arch = "x86_64"))]
+            Self::IfmaModel => Digits::Ifma,
+            _ => Digits::Short,
+        }
+    }
 }
 
 impl Arithmetic {
     /// 64-bit words, one element after another.
     pub const SCALAR: Self = Self(Kind::Scalar);
 
-    /// The fastest arithmetic of this processor. It stays the same for the life of the process. On Arm, the first
-    /// call finds it by a measurement of less than a millisecond.
+    /// The fastest arithmetic of this processor. It stays the same for the life of the process. The first call finds
+    /// it by a measurement of a few milliseconds, and takes none whose results differ from the scalar arithmetic's.
     ///
     /// The environment variable `AUREOLE_ARITHMETIC` can [name](Self::name) another one. A name that is not among
     /// [`Arithmetic::all`] is ignored, so one setting can serve different machines.
@@ -32,19 +72,13 @@ impl Arithmetic {
     pub fn fastest() -> Self {
         static CHOSEN: OnceLock<Arithmetic> = OnceLock::new();
         *CHOSEN.get_or_init(|| {
-            let (all, name) = (
-                Self::all(),
-                env::var("AUREOLE_ARITHMETIC").unwrap_or_default(),
-            );
-            let named = all.iter().find(|arithmetic| arithmetic.name() == name);
-            named.copied().unwrap_or_else(|| {
-                // A browser gives WebAssembly no clock, and the limbs are three times as fast there.
-                #[cfg(not(any(target_arch = "x86_64", target_family = "wasm")))]
-                if !super::race::limbs_win() {
-                    return Self::SCALAR;
-                }
-                all[all.len() - 1]
-            })
+            let name = env::var("AUREOLE_ARITHMETIC").unwrap_or_default();
+            let named = Self::all().into_iter().find(|it| it.name() == name);
+            // A browser gives WebAssembly no clock, and the limbs are three times as fast there.
+            #[cfg(target_family = "wasm")]
+            return named.unwrap_or(Self(Kind::Portable));
+            #[cfg(not(target_family = "wasm"))]
+            crate::rounding::to_nearest(|| super::race::choose(named))
         })
     }
 
@@ -52,20 +86,31 @@ impl Arithmetic {
     #[must_use]
     pub fn all() -> Vec<Self> {
         #[cfg(target_arch = "x86_64")]
-        let has_avx2 = std::arch::is_x86_feature_detected!("avx2");
+        macro_rules! with {
+            ($kind:ident: $($feature:tt)*) => {
+                ($(std::arch::is_x86_feature_detected!($feature))&&*).then_some(Kind::$kind)
+            };
+        }
         let kinds = [
             Some(Kind::Scalar),
             #[cfg(not(target_arch = "x86_64"))]
             Some(Kind::Portable),
             #[cfg(target_arch = "x86_64")]
-            has_avx2.then_some(Kind::Avx2),
+            with!(Avx2: "avx2"),
+            #[cfg(target_arch = "x86_64")]
+            with!(Fma: "avx2" "fma"),
             #[cfg(avx512)]
-            (has_avx2 && std::arch::is_x86_feature_detected!("avx512f")).then_some(Kind::Avx512),
+            with!(Avx512: "avx2" "avx512f"),
+            #[cfg(avx512)]
+            with!(Fma512: "avx2" "avx512f" "avx512dq"),
+            #[cfg(avx512)]
+            with!(Ifma: "avx2" "avx512f" "avx512ifma"),
         ];
         kinds.into_iter().flatten().map(Self).collect()
     }
 
-    /// `scalar`; on x86-64 also `avx2` or `avx512`; on AArch64 also `neon`; elsewhere also `limbs`.
+    /// `scalar`; on x86-64 also `avx2`, `fma`, `avx512`, `fma512` or `ifma`; on AArch64 also `neon`; elsewhere also
+    /// `limbs`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self.0 {
@@ -77,8 +122,31 @@ impl Arithmetic {
             },
             #[cfg(target_arch = "x86_64")]
             Kind::Avx2 => "avx2",
+            #[cfg(target_arch = "x86_64")]
+            Kind::Fma => "fma",
             #[cfg(avx512)]
             Kind::Avx512 => "avx512",
+            #[cfg(avx512)]
+            Kind::Fma512 => "fma512",
+            #[cfg(avx512)]
+            Kind::Ifma => "ifma",
+            #[cfg(all(test, target_arch = "x86_64"))]
+            Kind::IfmaModel => "model of ifma",
+        }
+    }
+
+    /// What it computes a field with. Doubles leave BLS12-381 to short limbs in the same registers.
+    #[allow(
+        clippy::extra_unused_type_parameters,
+        reason = "only x86-64 has doubles"
+    )]
+    pub(super) fn kind_for<F: Coordinate>(self) -> Kind {
+        match self.0 {
+            #[cfg(target_arch = "x86_64")]
+            Kind::Fma if !super::long::fma::covers::<F>() => Kind::Avx2,
+            #[cfg(avx512)]
+            Kind::Fma512 if !super::long::fma::covers::<F>() => Kind::Avx512,
+            kind => kind,
         }
     }
 }

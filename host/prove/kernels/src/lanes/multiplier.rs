@@ -6,15 +6,17 @@
 //!
 //! A column adds nine products of a factor's limbs, or eighteen of reduced ones, and two of the reduction. That is
 //! less than a column of [a product](super::limbs) adds.
+//!
+//! Long limbs have five such integers. Those of doubles lack the last power of two, as they have no Montgomery form.
 
 use std::array::from_fn;
 
 use super::{
-    LANES, Lanes, Vector, Words,
-    width::{Bits, Rows as _, cast},
+    Digits, LANES, Lanes, Vector, Words,
+    width::{Bits, Rows as _, cast, cast_mut},
 };
 use crate::{
-    Arithmetic, Field, Integer,
+    Field, Integer,
     field::{bits_from, power_of_two},
 };
 
@@ -29,7 +31,7 @@ const BITS: usize = <Integer as Words>::LIMB_BITS;
 /// A constant, in the form of the arithmetic that made it.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Multiplier {
-    /// Lane i has W_i. The scalar arithmetic has w itself in every lane.
+    /// Lane i has W_i. The scalar arithmetic has w itself in every lane, and long limbs have one W_i after another.
     first: Vector,
     /// The limbs of W_8.
     last: [i32; LIMBS],
@@ -40,6 +42,10 @@ impl Multiplier {
     #[inline(always)]
     pub(super) fn first<T: Bits>(&self) -> &T {
         &cast(&self.first.0)[0]
+    }
+
+    fn set_first<T: Bits>(&mut self, first: T) {
+        cast_mut(&mut self.first.0)[0] = first;
     }
 
     /// Limb `column` of `W_i`.
@@ -53,23 +59,45 @@ impl<F: Field> Lanes<F> {
     /// Prepares a constant. That takes about as long as three products of vectors.
     pub(crate) fn multiplier(self, constant: F) -> Multiplier {
         let mut multiplier = Multiplier::default();
-        if self.arithmetic == Arithmetic::SCALAR {
-            self.load_elements(&mut multiplier.first.0, &[constant; LANES]);
-            return multiplier;
-        }
-        // With an integer in Montgomery's place, a product's words are an integer too.
-        let mut shifted =
-            constant * F::from_montgomery(const { power_of_two(STEPS * BITS, F::PRIME) });
-        let next = F::from_montgomery(const { power_of_two(256 + BITS, F::PRIME) });
-        for i in 0..LIMBS - 1 {
-            for (column, limb) in split(shifted.montgomery()).into_iter().enumerate() {
-                multiplier.first.row_mut(column)[i] = limb;
+        match self.kind.digits() {
+            Digits::Words => multiplier.set_first([constant.montgomery(); LANES]),
+            Digits::Short => {
+                let all = multiples::<F, LIMBS, BITS, STEPS>(constant).map(split);
+                multiplier.set_first::<[[i32; LANES]; LIMBS]>(from_fn(|column| {
+                    from_fn(|i| all[i][column])
+                }));
+                multiplier.last = all[LANES];
             }
-            shifted *= next;
+            #[cfg(target_arch = "x86_64")]
+            Digits::Doubles => {
+                use super::long::fma::{BITS, centred};
+                let all = multiples::<F, 5, BITS, 0>(constant);
+                multiplier.set_first(all.map(|it| centred(it, F::PRIME).map(f64::to_bits)));
+            }
+            #[cfg(all(any(test, avx512), target_arch = "x86_64"))]
+            Digits::Ifma => {
+                use super::long::ifma::{BITS, split};
+                multiplier.set_first(multiples::<F, 5, BITS, STEPS>(constant).map(split::<4, 5>));
+            }
         }
-        multiplier.last = split(shifted.montgomery());
         multiplier
     }
+}
+
+/// The integers W_i, for so many limbs of so many bits, and so many steps of the reduction.
+fn multiples<F: Field, const COUNT: usize, const BITS: usize, const STEPS: usize>(
+    constant: F,
+) -> [Integer; COUNT] {
+    // With an integer in Montgomery's place, a product's words are an integer too.
+    let first = constant * F::from_montgomery(const { power_of_two(STEPS * BITS, F::PRIME) });
+    let (mut all, next) = (
+        [first; COUNT],
+        F::from_montgomery(const { power_of_two(256 + BITS, F::PRIME) }),
+    );
+    for i in 1..COUNT {
+        all[i] = all[i - 1] * next;
+    }
+    all.map(F::montgomery)
 }
 
 fn split(integer: Integer) -> [i32; LIMBS] {

@@ -95,7 +95,13 @@ impl<R: DerefMut<Target = [Row]>> Vectors<R> {
 
     #[inline]
     pub(crate) fn iter_mut(&mut self) -> ChunksExactMut<'_, Row> {
-        self.rows.chunks_exact_mut(self.height)
+        self.batches_mut(1)
+    }
+
+    /// The rows of so many vectors at a time.
+    #[inline]
+    pub(crate) fn batches_mut(&mut self, size: usize) -> ChunksExactMut<'_, Row> {
+        self.rows.chunks_exact_mut(size * self.height)
     }
 
     pub(crate) fn chunks_mut(&mut self, size: usize) -> impl Iterator<Item = SliceMut<'_>> {

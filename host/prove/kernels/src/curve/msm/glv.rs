@@ -24,11 +24,13 @@ impl<C: Curve> Bases<C> {
         let (lanes, cube_root) = (self.lanes, self.lanes.splat(C::CUBE_ROOT));
         let mut points = Vec::with_capacity(2 * self.count);
         points.extend(&self.points);
-        for eight in self.points.chunks(LANES) {
-            let mut multiples = Points::of(lanes, eight);
-            lanes.mul_assign(&mut multiples.x, &cube_root);
-            points.extend(&multiples.pack(lanes)[..eight.len()]);
-        }
+        crate::rounding::to_nearest(|| {
+            for eight in self.points.chunks(LANES) {
+                let mut multiples = Points::of(lanes, eight);
+                lanes.mul_assign(&mut multiples.x, &cube_root);
+                points.extend(&multiples.pack(lanes)[..eight.len()]);
+            }
+        });
         let lists = jobs::map(lists, |terms| {
             let mut halved = Terms::with_capacity(2 * terms.list.len());
             for term in terms.list.iter() {

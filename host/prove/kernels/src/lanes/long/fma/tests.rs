@@ -1,0 +1,151 @@
+//! No sum is rounded, also with operands that take it to its bound.
+
+use std::array::from_fn;
+
+use super::{super::ymm::TwoYmm, *};
+use crate::{
+    Arithmetic, Field,
+    lanes::{
+        AnyVector, LANES, Lanes,
+        width::{cast, cast_mut},
+    },
+};
+
+#[inline(always)]
+fn lanes_of(register: impl Register) -> [f64; LANES] {
+    let mut lanes = [0; LANES];
+    register.store(&mut lanes);
+    lanes.map(f64::from_bits)
+}
+
+/// In tests, every value of a product is compared with its bound.
+#[inline(never)]
+pub(super) fn assert_within(value: impl Register, bound: f64) {
+    for lane in lanes_of(value) {
+        assert!(lane.abs() <= bound, "{lane} exceeds {bound}");
+    }
+}
+
+/// Each product is nearly a quarter, and its rounding loses the most that it can, always in the same direction.
+#[test]
+fn a_sum_reaches_the_bounds_of_both_its_parts_and_stays_exact() {
+    assert!(is_x86_feature_detected!("avx2") && is_x86_feature_detected!("fma"));
+    let limb = |digits: i64| Bounded::new(TwoYmm::double(digits as f64 / B), LIMB_MAX);
+    let (half, mut lowest_gap) = (1_i64 << 50, [f64::MAX; 2]);
+    for count in 1..=15 {
+        for pattern in 0..1 << 10 {
+            let (mut sum, mut exact) = (Sum::new(), 0);
+            for term in 0..count {
+                let a = [half, -half, half + 1, -half - 1][pattern % 4];
+                let b = half + (pattern as i64 >> (2 + 2 * (term % 4)) & 3);
+                sum.add_product(limb(a), limb(b));
+                exact += i128::from(a) * i128::from(b);
+            }
+            let parts = [sum.take_high(), sum.take_low(Bounded::zero())];
+            let [high, low] = parts.map(|part| (lanes_of(part.value)[0] * B) as i128);
+            assert_eq!(
+                (high << BITS) + low,
+                exact,
+                "{count} products, pattern {pattern}"
+            );
+            for (gap, part) in lowest_gap
+                .iter_mut()
+                .zip(parts)
+                .filter(|(_, it)| it.bound > 3.7)
+            {
+                *gap = gap.min(part.bound - lanes_of(part.value)[0].abs());
+            }
+        }
+    }
+    assert!(lowest_gap.iter().all(|gap| *gap < 1e-9), "{lowest_gap:?}");
+}
+
+/// The elements of a vector, from its limbs alone. They must be those of a reduced one, or `times` as large at the top.
+fn elements<F: Field>(vector: &AnyVector<F>, times: f64) -> [F; LANES] {
+    let limbs: &[[u64; LANES]] = cast(vector);
+    from_fn(|lane| {
+        (0..5).rfold(F::ZERO, |higher, i| {
+            let limb = f64::from_bits(limbs[i][lane]);
+            assert!(
+                limb.abs()
+                    <= if i < 4 {
+                        LIMB_MAX
+                    } else {
+                        times * Fma::<F, TwoYmm>::TOP_MAX
+                    }
+            );
+            assert_eq!((limb * B).fract(), 0.0);
+            let size = F::from((limb.abs() * B) as u64);
+            higher * F::from(1 << BITS) + if limb < 0.0 { -size } else { size }
+        })
+    })
+}
+
+/// Limbs at their bounds, with the signs that the bits of `signs` give. Only their lowest digits differ by lane.
+fn extreme<F: Field>(signs: usize, times: f64) -> (AnyVector<F>, [F; LANES]) {
+    let mut vector = AnyVector::<F>::default();
+    for (i, limb) in cast_mut::<_, [u64; LANES]>(&mut vector)
+        .iter_mut()
+        .enumerate()
+    {
+        let bound = if i < 4 {
+            LIMB_MAX
+        } else {
+            times * Fma::<F, TwoYmm>::TOP_MAX
+        };
+        // The last limb leaves room for a carry from the others.
+        let size =
+            |lane: usize| ((bound * B).floor() - (i / 4 + lane * (signs + i) % 67) as f64) / B;
+        *limb = from_fn(|lane| size(lane).to_bits() | ((signs >> i) as u64) << 63);
+    }
+    (vector, elements(&vector, times))
+}
+
+fn is_exact_at_the_bounds<F: Field>() {
+    let mut all = Arithmetic::all();
+    all.retain(|arithmetic| arithmetic.name().starts_with("fma"));
+    assert!(covers::<F>() && !all.is_empty());
+    for lanes in all.into_iter().map(Lanes::<F>::new) {
+        for signs in 0..1 << 10 {
+            let [(va, a), (vb, b)] = [signs, signs >> 5].map(|signs| extreme::<F>(signs, 1.0));
+            let (vf, f) = extreme::<F>(signs, 2.0);
+            let check = |operation: &dyn Fn(&mut AnyVector<F>), expected: &dyn Fn(usize) -> F| {
+                let mut out = va;
+                operation(&mut out);
+                assert_eq!(
+                    elements(&out, 1.0),
+                    from_fn(expected),
+                    "{lanes:?}, signs {signs}"
+                );
+            };
+            let m = lanes.multiplier(b[0]);
+            check(&|out| lanes.mul(out, &vf, &vb), &|i| f[i] * b[i]);
+            check(&|out| lanes.mul(out, &vb, &vf), &|i| f[i] * b[i]);
+            check(&|out| lanes.square(out, &va), &|i| a[i] * a[i]);
+            check(&|out| lanes.mul_pair(out, &va, &vb, &vb, &va), &|i| {
+                a[i] * (b[i] + b[i])
+            });
+            check(&|out| lanes.scale(out, &vf, &m), &|i| f[i] * b[0]);
+            check(&|out| lanes.scale_pair(out, &va, &m, &va, &m), &|i| {
+                a[i] * (b[0] + b[0])
+            });
+            check(&|out| lanes.third_root(out, &va, &mut { vb }), &|i| {
+                b[i] - a[i] - a[i]
+            });
+            check(&|out| lanes.unpack(out, lanes.pack(&vb).each_ref()), &|i| {
+                b[i]
+            });
+            assert_eq!(lanes.integers(&va), a.map(F::integer));
+        }
+    }
+}
+
+#[test]
+fn limbs_at_their_bounds_give_exact_and_reduced_results_with_all_signs() {
+    is_exact_at_the_bounds::<pasta_curves::Fp>();
+    is_exact_at_the_bounds::<pasta_curves::Fq>();
+    #[cfg(feature = "bn254")]
+    is_exact_at_the_bounds::<halo2curves_axiom::bn256::Fr>();
+    #[cfg(feature = "bn254")]
+    is_exact_at_the_bounds::<halo2curves_axiom::bn256::Fq>();
+}
