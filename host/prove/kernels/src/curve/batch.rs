@@ -8,6 +8,9 @@ use crate::{
     lanes::{AnyVector, LANES, Lanes, Words, each_lane},
 };
 
+/// Vectors that take each step together. The processor overlaps a step with the next only if they are independent.
+const TOGETHER: usize = 4;
+
 /// A point in one cache line, or two for wide coordinates. The default stands for the identity: no point has y = 0.
 #[derive(Clone, Copy)]
 pub(crate) struct Point<F: Coordinate> {
@@ -29,6 +32,7 @@ pub(crate) struct Adder<F: Coordinate> {
     one: AnyVector<F>,
     /// For each addition, the x of the addend, and the slope's numerator times all earlier denominators.
     pending: Vec<Points<F>>,
+    scratch: [[AnyVector<F>; TOGETHER]; 2],
 }
 
 // === impl Point ===
@@ -117,6 +121,7 @@ impl<F: Coordinate> Adder<F> {
             lanes,
             one: lanes.splat(F::UNIT),
             pending: vec![Points::default(); vectors],
+            scratch: Default::default(),
         }
     }
 
@@ -128,15 +133,24 @@ impl<F: Coordinate> Adder<F> {
         sums: &mut [Points<F>],
         addend: impl Fn(usize, &mut Points<F>),
     ) -> Option<()> {
-        let (lanes, mut product, mut factor) = (self.lanes, self.one, AnyVector::<F>::default());
-        for (index, (sum, pending)) in sums.iter().zip(&mut self.pending).enumerate() {
-            addend(index, pending);
-            lanes.sub_factor(&mut factor, &pending.y, &sum.y);
-            lanes.mul(&mut pending.y, &factor, &product);
-            lanes.sub_factor(&mut factor, &pending.x, &sum.x);
-            lanes.mul_assign(&mut product, &factor);
+        let (lanes, [rise, run, ..]) = (self.lanes, &mut self.scratch[0]);
+        let (mut product, mut next) = (&mut { self.one }, &mut { self.one });
+        let pending = &mut self.pending[..sums.len()];
+        if let Some(first) = pending.first_mut() {
+            addend(0, first);
         }
-        self.finish(sums, &product, |denominator, sum, pending| {
+        for (index, sum) in sums.iter().enumerate() {
+            lanes.sub_factor(run, &pending[index].x, &sum.x);
+            lanes.sub_factor(rise, &pending[index].y, &sum.y);
+            // The next addend arrives while this one is multiplied.
+            if let Some(later) = pending.get_mut(index + 1) {
+                addend(index + 1, later);
+            }
+            lanes.mul(next, product, run);
+            lanes.mul(&mut pending[index].y, rise, product);
+            std::mem::swap(&mut product, &mut next);
+        }
+        self.finish(sums, product, |denominator, sum, pending| {
             lanes.sub_factor(denominator, &pending.x, &sum.x)
         })
     }
@@ -161,24 +175,37 @@ impl<F: Coordinate> Adder<F> {
 
     /// Inverts the product of all denominators, and draws the lines, from the last to the first.
     fn finish(
-        &self,
+        &mut self,
         sums: &mut [Points<F>],
         product: &AnyVector<F>,
         denominator: impl Fn(&mut AnyVector<F>, &Points<F>, &Points<F>),
     ) -> Option<()> {
-        let lanes = self.lanes;
-        let mut inverse = lanes.inverse(product)?;
-        let [mut factor, mut slope] = [AnyVector::<F>::default(); 2];
-        for (sum, pending) in sums.iter_mut().zip(&self.pending).rev() {
-            lanes.mul(&mut slope, &pending.y, &inverse);
-            denominator(&mut factor, sum, pending);
-            lanes.mul_assign(&mut inverse, &factor);
-
+        let (lanes, [factors, slopes]) = (self.lanes, &mut self.scratch);
+        let (mut inverse, mut next) = (&mut lanes.inverse(product)?, &mut { self.one });
+        let groups = sums.chunks_mut(TOGETHER).zip(self.pending.chunks(TOGETHER));
+        for (sums, pending) in groups.rev() {
+            let each = (0..sums.len()).rev();
+            for i in each.clone() {
+                denominator(&mut factors[i], &sums[i], &pending[i]);
+            }
+            for i in each.clone() {
+                lanes.mul(next, inverse, &factors[i]);
+                lanes.mul(&mut slopes[i], &pending[i].y, inverse);
+                std::mem::swap(&mut inverse, &mut next);
+            }
             // The x of the three points on a line add up to the square of its slope.
-            lanes.square(&mut factor, &slope);
-            lanes.third_root(&mut sum.x, &pending.x, &mut factor);
-            lanes.mul_assign(&mut factor, &slope);
-            lanes.sub_from(&mut sum.y, &factor);
+            for i in each.clone() {
+                lanes.square(&mut factors[i], &slopes[i]);
+            }
+            for i in each.clone() {
+                lanes.third_root(&mut sums[i].x, &pending[i].x, &mut factors[i]);
+            }
+            for i in each.clone() {
+                lanes.mul_assign(&mut factors[i], &slopes[i]);
+            }
+            for i in each {
+                lanes.sub_from(&mut sums[i].y, &factors[i]);
+            }
         }
         Some(())
     }

@@ -18,7 +18,7 @@ const BATCH: usize = 128;
 const PIECE_MAX: usize = 64;
 
 /// How many vectors ahead points are fetched into the cache.
-const AHEAD: usize = 2;
+const AHEAD: usize = 3;
 
 /// Lists of points, one after another.
 pub(super) struct Runs {
