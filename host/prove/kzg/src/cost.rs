@@ -1,7 +1,7 @@
 //! Estimates memory and time for a circuit's keys and proofs from its shape alone.
 //!
-//! Both provers keep no cosets in the key and evaluate the quotient on one coset at a time. Every selector counts
-//! as a fixed column of its own.
+//! Both provers evaluate the quotient on one coset at a time. Our tables have a budget of their own. Every selector
+//! counts as a fixed column of its own.
 
 use aureole_backend::{Cost, Estimate, ProverKind};
 use aureole_ir::Shape;

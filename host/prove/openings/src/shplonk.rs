@@ -15,7 +15,8 @@ impl Scheme for Shplonk {
     const BLINDS_COMMITMENTS: bool = false;
     const OPENS_INSTANCE: bool = false;
     const OPENING_MASKS: usize = 0;
-    const SMALL_TABLES: bool = true;
+    // A page has little memory, and makes too few proofs to repay full tables.
+    const SMALL_TABLES: bool = cfg!(target_family = "wasm");
 
     /// y folds the polynomials of set i to q_i. With r_i through their claimed values and Z_i zero on the set's points,
     /// the prover commits to h, draws u, and commits to `L(X) / (X - u)`:
