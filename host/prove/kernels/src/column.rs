@@ -8,7 +8,7 @@ use crate::{
     Arithmetic, Field, Integer, Wiped,
     field::{bit_length, bits_from},
     jobs,
-    lanes::{AnyVector, LANES, Lanes, Row, Slice, SliceMut, Vectors, each_lane},
+    lanes::{AnyVector, LANES, Lanes, Packed, Row, Slice, SliceMut, Vectors, each_lane},
 };
 
 /// Vectors that one thread takes at a time: enough to outweigh an inversion or a hand-over.
@@ -257,6 +257,11 @@ impl<F: Field> Column<F> {
     #[must_use]
     pub fn integers(&self) -> Wiped<Integer> {
         self.each(|vector| self.lanes.integers(vector))
+    }
+
+    /// All elements, for a table that is read in any order. They are not wiped.
+    pub(crate) fn packed(&self) -> Vec<Packed> {
+        std::mem::take(&mut self.each(|vector| self.lanes.pack(vector)))
     }
 
     fn each<T: Copy + Default + Send>(

@@ -214,11 +214,7 @@ impl<F: Field> Twiddles<F> {
         let prepared = jobs::tabulate(count.min(PREPARED_MAX), JOB, |index| {
             lanes.multiplier(powers.get(reversed(index, count)))
         });
-        let powers: Vec<Packed> = powers
-            .vectors
-            .iter()
-            .flat_map(|vector| lanes.pack(vector))
-            .collect();
+        let powers = powers.packed();
         let reversed = Vec::from_iter((0..count).map(|index| powers[reversed(index, count)]));
         Self {
             lanes,

@@ -3,8 +3,8 @@
 #![allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
 
 use aureole_kernels::{
-    Affine, Arithmetic, Bases, Column, Curve, Domain, Field, Jacobian, ProgramBuilder, ScalarField,
-    TablePlan, Vesta, lagrange_basis, powers,
+    Affine, Arithmetic, Bases, CellLabels, Column, Curve, Domain, Field, Jacobian, ProgramBuilder,
+    ScalarField, TablePlan, Vesta, lagrange_basis, powers,
 };
 
 type Operation<F> = fn((&F, &F)) -> F;
@@ -263,18 +263,38 @@ fn points_are_interpolated_as_their_logarithms_are<C: Curve>(
     }
 }
 
+fn cells_have_the_labels_of_halo2<F: ScalarField>(arithmetic: Arithmetic) {
+    for k in 3..=8 {
+        let (domain, cell) = (Domain::<F>::new(arithmetic, k), |row| row * 37 % (5 << k));
+        let label = |cell: usize| F::DELTA.power(cell >> k) * domain.omega().power(cell);
+        let labels = CellLabels::new(&domain, 5).column(cell).elements();
+        assert_eq!(*labels, Vec::from_iter((0..1 << k).map(cell).map(label)));
+    }
+}
+
+fn each_kernel<C: Curve>(
+    arithmetic: Arithmetic,
+    multiple: &(impl Fn(C::Scalar) -> Option<Affine<C::Base>> + Sync),
+) {
+    cells_have_the_labels_of_halo2::<C::Scalar>(arithmetic);
+    transforms_evaluate_and_interpolate::<C::Scalar>(arithmetic);
+    columns_divide_accumulate_and_combine::<C::Scalar>(arithmetic);
+    programs_compute_their_expressions::<C::Scalar>(arithmetic);
+    multiexps_and_folds_agree_with_the_library::<C>(arithmetic, multiple);
+    points_are_interpolated_as_their_logarithms_are::<C>(arithmetic, multiple);
+}
+
 fn all_kernels<C: Curve>(multiple: impl Fn(C::Scalar) -> Option<Affine<C::Base>> + Sync) {
     // Work is cut by the number of threads.
     let widest = Arithmetic::all().pop().unwrap();
-    for (arithmetic, threads) in [(Arithmetic::SCALAR, 3), (widest, 1), (widest, 16)] {
+    let all = Arithmetic::all()
+        .into_iter()
+        .zip([3, 1].into_iter().cycle());
+    for (arithmetic, threads) in all.chain([(widest, 16)]) {
         let pool = rayon::ThreadPoolBuilder::new().num_threads(threads);
-        pool.build().unwrap().install(|| {
-            transforms_evaluate_and_interpolate::<C::Scalar>(arithmetic);
-            columns_divide_accumulate_and_combine::<C::Scalar>(arithmetic);
-            programs_compute_their_expressions::<C::Scalar>(arithmetic);
-            multiexps_and_folds_agree_with_the_library::<C>(arithmetic, &multiple);
-            points_are_interpolated_as_their_logarithms_are::<C>(arithmetic, &multiple);
-        });
+        pool.build()
+            .unwrap()
+            .install(|| each_kernel::<C>(arithmetic, &multiple));
     }
 }
 
@@ -288,22 +308,52 @@ fn a_table_keeps_its_budget_and_large_circuits_get_none() {
     }
 }
 
-#[test]
-fn the_kernels_are_right_for_vesta() {
+fn multiple_on_vesta(scalar: pasta_curves::Fp) -> Option<Affine<pasta_curves::Fq>> {
     use pasta_curves::{
         arithmetic::{Coordinates, CurveAffine as _},
         group::{Curve as _, Group as _},
     };
 
-    all_kernels::<Vesta>(|scalar| {
-        let point = (pasta_curves::Eq::generator() * scalar)
-            .to_affine()
-            .coordinates();
-        Option::from(point).map(|point: Coordinates<pasta_curves::EqAffine>| Affine {
-            x: *point.x(),
-            y: *point.y(),
-        })
-    });
+    let point = (pasta_curves::Eq::generator() * scalar)
+        .to_affine()
+        .coordinates();
+    Option::from(point).map(|point: Coordinates<pasta_curves::EqAffine>| Affine {
+        x: *point.x(),
+        y: *point.y(),
+    })
+}
+
+#[test]
+fn the_kernels_are_right_for_vesta() {
+    all_kernels::<Vesta>(multiple_on_vesta);
+}
+
+#[cfg(target_arch = "x86_64")]
+#[test]
+#[allow(
+    unsafe_code,
+    deprecated,
+    reason = "the test does what a library in C may do"
+)]
+fn doubles_are_right_on_threads_that_round_otherwise_and_leave_them_their_rounding() {
+    use std::arch::x86_64::*;
+
+    let mut doubles = Arithmetic::all();
+    doubles.retain(|arithmetic| arithmetic.name().starts_with("fma"));
+    for (turn, mode) in [_MM_ROUND_DOWN, _MM_ROUND_UP, _MM_ROUND_TOWARD_ZERO]
+        .into_iter()
+        .enumerate()
+    {
+        let pool = rayon::ThreadPoolBuilder::new()
+            .num_threads(turn + 1)
+            .build()
+            .unwrap();
+        // SAFETY: only the kernels compute with doubles on these threads.
+        pool.broadcast(|_| unsafe { _MM_SET_ROUNDING_MODE(mode) });
+        pool.install(|| each_kernel::<Vesta>(doubles[turn % doubles.len()], &multiple_on_vesta));
+        // SAFETY: this only reads.
+        pool.broadcast(|_| assert_eq!(unsafe { _MM_GET_ROUNDING_MODE() }, mode));
+    }
 }
 
 #[cfg(feature = "bn254")]

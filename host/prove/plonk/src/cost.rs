@@ -1,11 +1,15 @@
 //! What a key and a proof take, counted from a circuit's shape. Every selector counts as a fixed column of its own.
 
 use aureole_ir::Shape;
+use aureole_kernels::{Column, Curve, Vesta};
 
 use crate::{parts::Parts, quotient::MemoryAllowance};
 
-/// Bytes of a field element in a column.
-const ELEMENT: u64 = 36;
+/// Bytes of a field element in a column, in the widest arithmetic.
+const ELEMENT: u64 = Column::<<Vesta as Curve>::Scalar>::ELEMENT_BYTES as u64;
+
+/// Bytes of a cell's successor in the permutation.
+const SUCCESSOR: u64 = 4;
 
 /// Bytes of a generator.
 const POINT: u64 = 64;
@@ -118,8 +122,9 @@ impl Footprint {
         let multiplications = transforms * transform + witnesses * (cosets + 1) * on_a_row;
         Self {
             generator_bytes: 2 * rows * POINT,
-            // Coefficients of all, the values that products and lookups read, and the transforms' weights.
-            key_bytes: (of_key + permutation + lookups + 3) * column
+            // Coefficients of all, the values that lookups read, the transforms' weights, and the permutation.
+            key_bytes: (of_key + lookups + 3) * column
+                + permutation * rows * SUCCESSOR
                 + NODE * u64::from(shape.expressions),
             // The coefficients of all witnesses, a coset, and the quotient twice.
             proof_bytes: (witnesses * of_witness + on_a_coset + 2 * cosets + TEMPORARIES) * column

@@ -4,6 +4,7 @@ mod borrowed;
 mod file;
 
 use std::{
+    borrow::Cow,
     fmt,
     sync::{
         Arc, Mutex, OnceLock, PoisonError,
@@ -23,8 +24,8 @@ pub use self::{
 };
 use crate::{
     Budget, Committer, Generators, Mask, Point, Scalar, Scheme, Selectors, budget::Reservation,
-    constraints::Programs, generators::Tables, openings::Queries, permutation, quotient, selectors,
-    slots::Slots,
+    constraints::Programs, generators::Tables, openings::Queries, permutation::Permutation,
+    quotient, selectors, slots::Slots,
 };
 
 /// A circuit's fixed polynomials and compiled constraints.
@@ -38,8 +39,10 @@ pub struct ProvingKey<S: Scheme> {
     pub(crate) queries: Queries,
     pub(crate) domain: Domain<Scalar<S>>,
     pub(crate) programs: Programs<Scalar<S>>,
-    /// By slot, the values on the domain that lookups and products read. The other columns are empty.
-    pub(crate) values: Vec<Column<Scalar<S>>>,
+    /// By slot, the values on the domain that lookups and products read. Sigma's and the other columns are empty.
+    values: Vec<Column<Scalar<S>>>,
+    /// A borrowed key has none.
+    permutation: Option<Permutation<Scalar<S>>>,
     /// By slot, without X.
     pub(crate) coefficients: Vec<Column<Scalar<S>>>,
     generators: Arc<Generators<S::Curve>>,
@@ -75,21 +78,7 @@ impl<S: Scheme> ProvingKey<S> {
         generators: Arc<Generators<S::Curve>>,
         table_budget: u64,
     ) -> (Self, KeyCommitments<S::Curve>) {
-        Self::make(circuit, generators, table_budget.into(), None)
-    }
-
-    fn make(
-        circuit: &CheckedCircuit,
-        generators: Arc<Generators<S::Curve>>,
-        table_budget: Budget,
-        known: Option<KeyCommitments<S::Curve>>,
-    ) -> (Self, KeyCommitments<S::Curve>) {
-        let selectors = Selectors::new(circuit);
-        let mut key = Self::without_columns(circuit, &selectors, generators, table_budget);
-        let (values, commitments) =
-            committed_columns::<S>(circuit, &selectors, &key.domain, &key.generators, known);
-        key.complete(values);
-        (key, commitments)
+        Self::with_file(circuit, generators, table_budget, None)
     }
 
     /// The part of a key that follows from the constraint system.
@@ -110,6 +99,7 @@ impl<S: Scheme> ProvingKey<S> {
             shape,
             slots,
             values: Vec::new(),
+            permutation: None,
             coefficients: Vec::new(),
             generators,
             table_budget,
@@ -120,14 +110,24 @@ impl<S: Scheme> ProvingKey<S> {
         }
     }
 
-    /// By slot, whether a lookup, a product or a trash argument reads the values on the domain.
+    /// A slot's values on the domain.
+    pub(crate) fn values(&self, slot: usize) -> Cow<'_, Column<Scalar<S>>> {
+        match &self.permutation {
+            Some(permutation) if self.slots.sigma.contains(&slot) => {
+                Cow::Owned(permutation.sigma(slot - self.slots.sigma.start))
+            }
+            _ => Cow::Borrowed(&self.values[slot]),
+        }
+    }
+
+    /// By slot, whether a lookup, a product or a trash argument reads values on the domain that the key must keep.
     fn read_on_domain(&self) -> Vec<bool> {
         let mut is_read = vec![false; self.slots.trash.end];
         let row_programs = self.programs.lookups.iter().chain(&self.programs.products);
         row_programs
             .chain(&self.programs.trash)
             .flat_map(|program| program.columns())
-            .for_each(|slot| is_read[*slot] = true);
+            .for_each(|slot| is_read[*slot] = !self.slots.sigma.contains(slot));
         is_read
     }
 
@@ -248,15 +248,11 @@ impl<S: Scheme> ProvingKey<S> {
 fn committed_columns<S: Scheme>(
     circuit: &CheckedCircuit,
     selectors: &Selectors,
-    domain: &Domain<Scalar<S>>,
-    generators: &Generators<S::Curve>,
+    key: &ProvingKey<S>,
     known: Option<KeyCommitments<S::Curve>>,
 ) -> (Vec<Column<Scalar<S>>>, KeyCommitments<S::Curve>) {
-    let (arithmetic, rows, committer) = (
-        domain.arithmetic(),
-        domain.rows(),
-        Committer::<S>::new(generators, None),
-    );
+    let (domain, committer) = (&key.domain, key.committer());
+    let (arithmetic, rows) = (domain.arithmetic(), domain.rows());
     let is_known = known.is_some();
     let columns = 0..circuit.shape().fixed_columns as usize + selectors.columns();
     let (mut values, fixed): (Vec<_>, Vec<_>) = jobs::map(columns, |column| {
@@ -269,29 +265,19 @@ fn committed_columns<S: Scheme>(
         (values, commitment.affine())
     });
 
-    // The cell in row r of column c has the label delta^c * omega^r, and sigma has the label of its successor.
-    let successors = permutation::successors(circuit);
-    let omegas = Column::geometric(arithmetic, rows, Field::ONE, domain.omega()).elements();
-    let deltas: Vec<_> = powers(Scalar::<S>::DELTA)
-        .take(successors.len() / rows)
-        .collect();
     let (sigmas, permutation): (Vec<_>, Vec<_>) = jobs::map(
-        successors.chunks(rows).zip(&deltas),
-        |(successors, delta)| {
-            let labels: Vec<_> = successors
-                .iter()
-                .map(|cell| deltas[cell / rows] * omegas[cell % rows])
-                .collect();
-            let sigma = Column::from_elements(arithmetic, rows, &labels);
+        key.slots.sigma.clone().zip(powers(Scalar::<S>::DELTA)),
+        |(slot, delta)| {
+            let sigma = key.values(slot).into_owned();
             if is_known {
                 return (sigma, None);
             }
             // A cell without a copy keeps its own label, so sigma less delta^c * X is zero there.
-            let identity = Column::geometric(arithmetic, rows, *delta, domain.omega());
+            let identity = Column::geometric(arithmetic, rows, delta, domain.omega());
             let moved =
                 Column::combination(&[(Field::ONE, &sigma), (-Scalar::<S>::ONE, &identity)]);
             let commitment: Point<S> =
-                committer.values(&moved, Field::ZERO) + committer.monomial(1, *delta, Field::ONE);
+                committer.values(&moved, Field::ZERO) + committer.monomial(1, delta, Field::ONE);
             (sigma, commitment.affine())
         },
     );

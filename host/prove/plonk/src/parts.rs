@@ -11,8 +11,8 @@ use crate::cost::Columns;
 /// Cells that a part should read. Smaller circuits stay whole, because parts cannot share subexpressions.
 const CELLS: u64 = 1 << 18;
 
-/// Columns that a part should read at least: threads transform them side by side.
-const COLUMNS_MIN: u64 = 12;
+/// Columns that a part should read at least. At this size, the transform of each column is split across threads.
+const COLUMNS_MIN: u64 = 4;
 
 /// Says which part a constraint belongs to.
 pub(crate) struct Parts {

@@ -1,13 +1,48 @@
 //! The permutation of cells that a circuit's copies make.
 
 use aureole_ir::CheckedCircuit;
+use aureole_kernels::{CellLabels, Column, Domain, ScalarField};
+
+/// The permutation's polynomials, sigma, on the domain. Sigma has the label of each cell's successor. A key keeps the
+/// successors' numbers, which take a tenth of the memory, and a proof computes the labels.
+pub(crate) struct Permutation<F> {
+    rows: usize,
+    labels: CellLabels<F>,
+    /// The low 32 bits of each successor.
+    low: Vec<u32>,
+    /// The other bits, if any successor has them.
+    high: Vec<u32>,
+}
+
+impl<F: ScalarField> Permutation<F> {
+    pub(crate) fn new(circuit: &CheckedCircuit, domain: &Domain<F>) -> Self {
+        let successors = successors(circuit);
+        let bits =
+            |from: u32| Vec::from_iter(successors.iter().map(|cell| (*cell as u64 >> from) as u32));
+        Self {
+            rows: domain.rows(),
+            labels: CellLabels::new(domain, circuit.shape().permutation_columns as usize),
+            low: bits(0),
+            high: u32::try_from(successors.len()).map_or_else(|_| bits(32), |_| Vec::new()),
+        }
+    }
+
+    /// The values of one column's sigma.
+    pub(crate) fn sigma(&self, column: usize) -> Column<F> {
+        self.labels.column(|row| {
+            let cell = column * self.rows + row;
+            let high = self.high.get(cell).map_or(0, |high| u64::from(*high) << 32);
+            (high | u64::from(self.low[cell])) as usize
+        })
+    }
+}
 
 /// For each cell, the next one of its cycle. A cell is `column * rows + row`, with the column's place in the
 /// permutation.
 ///
 /// Cycles are joined as in halo2, by exchanging the successors of the two cells, because the verifying key depends on
 /// the order within a cycle.
-pub(crate) fn successors(circuit: &CheckedCircuit) -> Vec<usize> {
+fn successors(circuit: &CheckedCircuit) -> Vec<usize> {
     let rows = circuit.shape().rows as usize;
     let mut next: Vec<usize> = (0..rows * circuit.shape().permutation_columns as usize).collect();
     // A union-find forest tells whether two cells are in one cycle already.

@@ -165,7 +165,7 @@ impl<S: Scheme> KeyColumns<'_, S> {
             Some(own) => &witness[own].0,
             None => &*of_key[&slot],
         };
-        program.run(&self.key.values[slots.x], challenges, column)
+        program.run(&self.key.values(slots.x), challenges, column)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Tables and plans change no proof. The platform's tests compare whole proofs with those of stock halo2.
+//! Tables, plans and arithmetics change no proof. The platform's tests compare whole proofs with those of stock halo2.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
 
 mod circuit;
@@ -6,7 +6,7 @@ mod circuit;
 use std::{
     hash::{DefaultHasher, Hash as _, Hasher as _},
     io,
-    sync::{Arc, Barrier},
+    sync::{Arc, Barrier, OnceLock},
 };
 
 use aureole_kernels::{Affine, Arithmetic, Curve, Field, Jacobian, Vesta, jobs};
@@ -80,12 +80,16 @@ impl Randomness for Digest {
 }
 
 fn generators() -> Arc<Generators<Vesta>> {
+    generators_in(Arithmetic::fastest())
+}
+
+fn generators_in(arithmetic: Arithmetic) -> Arc<Generators<Vesta>> {
     let (x, y, mut dice) = (-Base::ONE, Base::from(2), Digest::default());
     let point = |_| Jacobian::from(Affine { x, y }).times(dice.challenge());
     let points = (0..(2 << K) + 2).map(point).map(|it| it.affine().unwrap());
     let points = Vec::from_iter(points);
     let (first, second) = points.split_at(points.len() / 2);
-    Arc::new(Generators::new(Arithmetic::fastest(), first, second))
+    Arc::new(Generators::new(arithmetic, first, second))
 }
 
 fn key(sample: &Sample, generators: Arc<Generators<Vesta>>, budget: u64) -> ProvingKey<Unopened> {
@@ -95,7 +99,8 @@ fn key(sample: &Sample, generators: Arc<Generators<Vesta>>, budget: u64) -> Prov
 
 /// The digest of a proof of so many different witnesses.
 fn proof(key: &ProvingKey<Unopened>, sample: &Sample, witnesses: usize) -> u64 {
-    let mut advice = Vec::from_iter((0..witnesses).map(|seed| sample.advice(seed as u64)));
+    let mut advice =
+        Vec::from_iter((0..witnesses).map(|seed| sample.advice(key.arithmetic(), seed as u64)));
     let (mut transcript, mut randomness) = (Digest::default(), Digest::default());
     key.prove_columns(
         &vec![Vec::new(); witnesses],
@@ -184,4 +189,32 @@ fn keys_that_ask_together_share_one_table_of_their_generators() {
         asking.map(|thread| thread.join().unwrap())
     });
     assert!(all.iter().all(|tables| Arc::ptr_eq(tables, &all[0])));
+}
+
+/// A key's file, which must be written only once.
+impl crate::KeyStore for &OnceLock<Vec<u8>> {
+    fn load(&self, parse: &mut dyn FnMut(&mut dyn io::Read) -> io::Result<()>) {
+        self.get().inspect(|bytes| parse(&mut &bytes[..]).unwrap());
+    }
+
+    fn save(&self, length: u64, content: &dyn Fn(&mut dyn io::Write) -> io::Result<()>) {
+        let mut bytes = Vec::new();
+        content(&mut bytes).unwrap();
+        assert_eq!(bytes.len() as u64, length);
+        self.set(bytes).unwrap();
+    }
+}
+
+#[test]
+fn every_arithmetic_stores_the_same_key_and_makes_the_same_proof_from_the_file() {
+    let (sample, first_file) = (Sample::new(), OnceLock::new());
+    let expected = proof(&key(&sample, generators(), 0), &sample, 2);
+    for arithmetic in Arithmetic::all() {
+        let (generators, own_file) = (generators_in(arithmetic), OnceLock::new());
+        for file in [&first_file, &own_file, &own_file] {
+            let (key, _) = ProvingKey::with_file(&sample.circuit, Arc::clone(&generators), 0, file);
+            assert_eq!(proof(&key, &sample, 2), expected, "{arithmetic:?}");
+        }
+        assert!(own_file == first_file, "{arithmetic:?}");
+    }
 }

@@ -96,7 +96,7 @@ impl<'a, S: Scheme> KeyColumns<'a, S> {
     pub(crate) fn values(&self, slot: usize) -> Cow<'a, Column<Scalar<S>>> {
         match self.borrowed.get(slot) {
             Some([values, _]) => self.converted(values),
-            None => Cow::Borrowed(&self.key.values[slot]),
+            None => self.key.values(slot),
         }
     }
 

@@ -2,18 +2,20 @@
 //!
 //! Each list begins with its length; that of numbers counts units of 32 bytes.
 //! Field elements are little-endian integers, whichever arithmetic computes with
-//! them. The rest of a key is quick to make from its circuit.
+//! them. The rest of a key is quick to make from its circuit. So are sigma's values, which only earlier releases
+//! read from the file.
 
 use std::{
     io::{self, Read, Write},
+    ops::Range,
     sync::Arc,
 };
 
 use aureole_ir::{CheckedCircuit, FieldElement};
-use aureole_kernels::{Affine, Arithmetic, Bases, Column, Coordinate, Integer};
+use aureole_kernels::{Affine, Bases, Column, Coordinate, Integer};
 
-use super::{KeyCommitments, ProvingKey};
-use crate::{Budget, Generators, Scalar, Scheme, Selectors};
+use super::{KeyCommitments, ProvingKey, committed_columns};
+use crate::{Budget, Generators, Scalar, Scheme, Selectors, permutation::Permutation};
 
 /// Bytes of a field element, and of a list's length.
 const ELEMENT: usize = 32;
@@ -66,19 +68,19 @@ impl<S: Scheme> ProvingKey<S> {
         file: impl KeyStore + Copy,
         known: Option<KeyCommitments<S::Curve>>,
     ) -> (Self, KeyCommitments<S::Curve>) {
+        let selectors = Selectors::new(circuit);
+        let mut key = Self::without_columns(circuit, &selectors, generators, table_budget.into());
+        key.permutation = Some(Permutation::new(circuit, &key.domain));
         let mut stored = None;
-        file.load(&mut |from| {
-            Self::read(generators.arithmetic(), from).map(|read| stored = Some(read))
-        });
+        file.load(&mut |from| key.read(from).map(|read| stored = Some(read)));
         let Some(stored) = stored else {
-            let (key, commitments) = Self::make(circuit, generators, table_budget.into(), known);
+            let (values, commitments) = committed_columns(circuit, &selectors, &key, known);
+            key.complete(values);
             file.save(key.written_bytes(&commitments), &|to| {
                 key.write(&commitments, to)
             });
             return (key, commitments);
         };
-        let selectors = Selectors::new(circuit);
-        let mut key = Self::without_columns(circuit, &selectors, generators, table_budget.into());
         (key.values, key.coefficients) = (stored.values, stored.coefficients);
         (key, stored.commitments)
     }
@@ -87,7 +89,8 @@ impl<S: Scheme> ProvingKey<S> {
         let points = commitments.fixed.len() + commitments.permutation.len();
         let columns = self.values.iter().chain(&self.coefficients);
         let columns: usize = columns.map(|column| LENGTH + ELEMENT * column.rows()).sum();
-        (4 * LENGTH + Bases::<S::Curve>::POINT_BYTES * points + columns) as u64
+        let sigmas = self.slots.sigma.len() * self.domain.rows() * ELEMENT;
+        (4 * LENGTH + Bases::<S::Curve>::POINT_BYTES * points + columns + sigmas) as u64
     }
 
     fn write(&self, commitments: &KeyCommitments<S::Curve>, to: &mut dyn Write) -> io::Result<()> {
@@ -100,36 +103,46 @@ impl<S: Scheme> ProvingKey<S> {
             }
             write_integers(to, words.as_chunks().0)?;
         }
-        for columns in [&self.values, &self.coefficients] {
-            to.write_all(&(columns.len() as u32).to_le_bytes())?;
-            for column in columns {
-                write_integers(to, &column.integers())?;
-            }
+        to.write_all(&(self.values.len() as u32).to_le_bytes())?;
+        for slot in 0..self.values.len() {
+            write_integers(to, &self.values(slot).integers())?;
+        }
+        to.write_all(&(self.coefficients.len() as u32).to_le_bytes())?;
+        for column in &self.coefficients {
+            write_integers(to, &column.integers())?;
         }
         Ok(())
     }
 
-    fn read(arithmetic: Arithmetic, from: &mut dyn Read) -> io::Result<Stored<S>> {
+    fn read(&self, from: &mut dyn Read) -> io::Result<Stored<S>> {
         let commitments = KeyCommitments {
             fixed: read_points(from)?,
             permutation: read_points(from)?,
         };
         let mut bytes = Vec::new();
-        let mut columns = || -> io::Result<Vec<_>> {
+        let mut columns = |skipped: Range<usize>| -> io::Result<Vec<_>> {
             let mut columns = Vec::new();
-            for _ in 0..read_length(from)? {
+            for slot in 0..read_length(from)? {
                 let elements = read_elements(from, &mut bytes)?;
-                let (rows, integer) = (elements.len(), |row: usize| {
-                    FieldElement(elements[row]).to_limbs()
-                });
-                columns.push(Column::from_integers(arithmetic, rows, rows, integer));
+                let rows = if skipped.contains(&slot) {
+                    0
+                } else {
+                    elements.len()
+                };
+                let integer = |row: usize| FieldElement(elements[row]).to_limbs();
+                columns.push(Column::from_integers(
+                    self.arithmetic(),
+                    rows,
+                    rows,
+                    integer,
+                ));
             }
             Ok(columns)
         };
         Ok(Stored {
             commitments,
-            values: columns()?,
-            coefficients: columns()?,
+            values: columns(self.slots.sigma.clone())?,
+            coefficients: columns(0..0)?,
         })
     }
 }

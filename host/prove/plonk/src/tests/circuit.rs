@@ -129,7 +129,7 @@ impl Sample {
     }
 
     /// The columns of a witness that satisfies it.
-    pub(super) fn advice(&self, seed: u64) -> Vec<Column<F>> {
+    pub(super) fn advice(&self, arithmetic: Arithmetic, seed: u64) -> Vec<Column<F>> {
         let rows = 0..u64::from(ROWS);
         let a = Vec::from_iter(rows.clone().map(|row| F::from((row * row + seed) % 40)));
         let mut b = vec![a[5]];
@@ -144,7 +144,7 @@ impl Sample {
                 })
         });
         let (c, rows) = (c.collect(), self.circuit.shape().rows as usize);
-        let column = |values: Vec<F>| Column::from_elements(Arithmetic::fastest(), rows, &values);
+        let column = |values: Vec<F>| Column::from_elements(arithmetic, rows, &values);
         [a, b, c].map(column).into()
     }
 }
