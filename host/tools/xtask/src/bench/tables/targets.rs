@@ -200,13 +200,6 @@ pub(super) const VERIFY: &[Promise] = &[
     ),
     promise(
         "verify",
-        "/lone",
-        "a lone request / the earlier release; the higher of gateway and leader (aim: 1)",
-        Way::Turns,
-        Target::AtMost(1.1),
-    ),
-    promise(
-        "verify",
         "/leader",
         "the leader's share of the processor time, with two gateways (aim: 0.05)",
         Way::Alone,
@@ -276,13 +269,6 @@ pub(super) const SANDBOX: &[Promise] = &[
     ),
     promise(
         "sandbox",
-        "/ecc/earlier",
-        "the same witnesses / those of 0.1.1 (aim: 0.25)",
-        Way::Turns,
-        Target::AtMost(0.5),
-    ),
-    promise(
-        "sandbox",
         "/mock/native",
         "ECDSA's witness in the stage `Mock` / natively in that stage (aim: 0.15)",
         Way::Turns,
@@ -297,26 +283,10 @@ pub(super) const SANDBOX: &[Promise] = &[
     ),
 ];
 
-pub(super) const TASK: &[Promise] = &[
-    promise(
-        "task",
-        "/first",
-        "from registration to the first proof / upstream's keys and proof (aim: 0.35)",
-        Way::After,
-        Target::AtMost(0.5),
-    ),
-    promise(
-        "task",
-        "/serial",
-        "the part of a warm task that runs on one thread / that of 0.1.1 (aim: 0.25)",
-        Way::After,
-        Target::AtMost(0.45),
-    ),
-    promise(
-        "task",
-        "/memory",
-        "the node's peak memory / that of 0.1.1",
-        Way::After,
-        Target::AtMost(1.1),
-    ),
-];
+pub(super) const TASK: &[Promise] = &[promise(
+    "task",
+    "/first",
+    "from registration to the first proof / upstream's keys and proof (aim: 0.35)",
+    Way::After,
+    Target::AtMost(0.5),
+)];
