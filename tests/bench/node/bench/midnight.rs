@@ -44,12 +44,20 @@ pub(crate) async fn run(rounds: u32, only: &[String]) -> anyhow::Result<Value> {
         "| circuit | our arithmetic | processor seconds of a later request | processor seconds of the first request \
          | the prover's peak memory, MiB |\n|---|---|---|---|---|"
     );
-    // Each kind of vector instructions that this processor has, the widest first.
-    let all = Arithmetic::all();
+    // Each kind of vector instructions that this processor has, the widest first. Doubles do not cover this curve.
+    let mut all = Arithmetic::all();
+    all.retain(|arithmetic| !arithmetic.name().starts_with("fma"));
     let arithmetics = all.iter().skip(usize::from(all.len() > 1)).rev();
-    for arithmetic in arithmetics.map(|it| it.name()) {
+    for (index, arithmetic) in arithmetics.map(|it| it.name()).enumerate() {
         for circuit in CIRCUITS.into_iter().filter(|it| is_wanted(it.0)) {
-            built_in(&files, circuit, arithmetic, rounds, &mut ratios).await?;
+            built_in(
+                &files,
+                circuit,
+                (arithmetic, index == 0),
+                rounds,
+                &mut ratios,
+            )
+            .await?;
         }
     }
     if is_wanted("contract") {
@@ -61,7 +69,7 @@ pub(crate) async fn run(rounds: u32, only: &[String]) -> anyhow::Result<Value> {
 async fn built_in(
     files: &Midnight,
     (name, title, k): (&str, &str, u32),
-    arithmetic: &str,
+    (arithmetic, is_widest): (&str, bool),
     rounds: u32,
     ratios: &mut Ratios,
 ) -> anyhow::Result<()> {
@@ -85,7 +93,7 @@ async fn built_in(
         ratios.cell("first", first, 2),
         ratios.cell("peak", sides.peaks()?, 0),
     );
-    if name == CIRCUITS[0].0 && arithmetic == Arithmetic::fastest().name() {
+    if name == CIRCUITS[0].0 && is_widest {
         ratios.cell("per_second", sides.rates(rounds)?, 2);
     }
     // This closes its input, which ends it.

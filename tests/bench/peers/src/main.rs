@@ -72,22 +72,25 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
         action::check_bundle(backend)?;
         println!("the crate orchard verifies our proof of two Actions");
     }
-    let provers: &[Prover] = match backend.name() {
-        "halo2-ipa" => &[
+    let mut provers = match backend.name() {
+        "halo2-ipa" => vec![
             Prover::Aureole,
             Prover::Scalar,
             Prover::Zakura,
             Prover::Stock,
         ],
-        _ => &[Prover::Aureole, Prover::Stock],
+        _ => vec![Prover::Aureole, Prover::Stock],
     };
+    let has_fma = Arithmetic::all().iter().any(|it| it.name() == "fma");
+    provers.extend(has_fma.then_some(Prover::Fma));
+    provers.extend(std::env::var_os(side::EARLIER).map(|_| Prover::Earlier));
     let is_judged = |proof: &[u8]| {
         let claim = (&*witness.public_inputs.repeat(case.witnesses), proof);
         anyhow::Ok(backend.verify_proofs(&circuit, case.witnesses as u32, &[claim])?[0].is_valid())
     };
 
     let mut sides = Vec::new();
-    for prover in provers {
+    for prover in &provers {
         let mut side = Side::start(case, *prover)?;
         let (key, first) = (
             side.ask(Request::Key(cores))?,
@@ -98,7 +101,7 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
             "stock halo2 refuses the proof of {prover:?}"
         );
         let mut figures = json!({"key_s": key.seconds, "first_s": first.seconds, "first_mib": first.peak_mib, "mib": first.peak_mib});
-        if matches!(prover, Prover::Aureole | Prover::Scalar) {
+        if !matches!(prover, Prover::Zakura | Prover::Stock) {
             // This proof makes the tables.
             side.ask(Request::Prove(cores))?;
         }
@@ -137,7 +140,7 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
                 {
                     continue;
                 }
-                if (*prover, index) == (Prover::Scalar, 1) {
+                if matches!(prover, Prover::Scalar | Prover::Fma | Prover::Earlier) && index == 1 {
                     continue;
                 }
                 let step = side.ask(Request::Prove(threads))?;

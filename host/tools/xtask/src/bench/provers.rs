@@ -149,12 +149,14 @@ fn page(line: &Value, rows: &[Value]) -> String {
         },
     );
     let one_thread = table(
-        "Aureole, s | Zakura, s | upstream, s | Aureole / fastest peer | without AVX2 / Zakura",
+        "Aureole, s | Zakura, s | upstream, s | Aureole / fastest peer | without AVX-512 / fastest peer | without AVX2 / Zakura",
         &|row| {
-            let [scalar, zakura] = ["Scalar", "Zakura"].map(|side| alone(row, side));
+            let [fma, scalar, zakura, stock] =
+                ["Fma", "Scalar", "Zakura", "Stock"].map(|side| alone(row, side));
             format!(
-                "{} | {}",
+                "{} | {} | {}",
                 seconds(row, "one_thread_s"),
+                over(fma, zakura.or(stock)),
                 over(scalar, zakura)
             )
         },
@@ -226,7 +228,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
          - **Zakura** is `zakura-halo2-proofs` 2.2.0 with assembly and its precomputed tables. It has no KZG.\n\
          - **Upstream** is `halo2_proofs` 0.4.2 or, for KZG, `halo2-axiom` 0.5.3, both with assembly.\n\
          - All provers get the same recorded witness, and take turns, each in its own process. Upstream halo2 verifies their proofs.\n\
-         - A time is the median of several runs, and ± says how far the farthest run is from it. A time without ± is one run. The speed-ups, the summary and the ratio without AVX2 compare the fastest runs. Memory is the process's peak, with precomputed tables.\n\
+         - A time is the median of several runs, and ± says how far the farthest run is from it. A time without ± is one run. The speed-ups, the summary and the ratios without AVX compare the fastest runs. Memory is the process's peak, with precomputed tables.\n\
          - Our time includes making the proof's random polynomials. On a server, an idle worker makes them in advance.\n\n\
          `cargo xtask bench prove` measures all of this and writes this page. [The method](bench-methods.md#prove) describes the circuits.\n\
          See also [how the prover works](prover.md), and [the figures of whole nodes and clusters](platform-benchmarks.md).\n\n\
@@ -341,7 +343,7 @@ pub(super) fn with_summary(mut line: Value) -> Value {
         "one_thread": vector.iter().product::<f64>().powf(1.0 / vector.len() as f64),
         "over_least": highest(of(&over_least)),
         "kzg_memory": highest(of(&|row| {
-            let [ours, stock] = ["Aureole", "Stock"].map(|side| row[side]["mib"].as_f64());
+            let [ours, stock] = ["Aureole", "Stock"].map(|side| row[side]["first_mib"].as_f64());
             (row["backend"] != "halo2-ipa").then_some(ours? / stock?)
         })),
     });
