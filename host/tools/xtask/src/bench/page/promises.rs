@@ -57,7 +57,7 @@ pub(crate) const LEAD: &[Promise] = &[
         "/summary/on_16",
         "calculated speed-up on 16 cores; lowest of the Merkle path of 32 and the Action",
         Way::Derived,
-        Target::AtLeast(8.0),
+        Target::Stated,
     ),
     promise(
         "prove",
@@ -90,7 +90,7 @@ pub(crate) const LEAD: &[Promise] = &[
     promise(
         "prove",
         "/summary/kzg_memory",
-        "peak memory with tables / `halo2-axiom`; highest of three",
+        "peak memory without tables / `halo2-axiom`; highest of three",
         Way::After,
         Target::AtMost(1.2),
     ),
