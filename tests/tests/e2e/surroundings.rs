@@ -17,6 +17,7 @@ exec "$@""#;
 async fn proving(config: &str, through: &[&str]) -> anyhow::Result<Node> {
     let node = Node::start_with(Options {
         config: config.to_owned(),
+        log: "info",
         through: through.iter().map(ToString::to_string).collect(),
         ..Options::default()
     })?;
@@ -29,9 +30,15 @@ async fn proving(config: &str, through: &[&str]) -> anyhow::Result<Node> {
 
 #[cfg(target_os = "linux")]
 #[tokio::test]
-async fn a_prover_inherits_the_arithmetic_and_no_credential() -> anyhow::Result<()> {
+async fn a_prover_gets_the_arithmetic_that_log_and_metrics_name_and_no_credential()
+-> anyhow::Result<()> {
     let through = ["env", "AUREOLE_ARITHMETIC=scalar", "PGPASSWORD=secret"];
-    let node = proving("", &through).await?;
+    let node = proving("[metrics]\nlisten = \"127.0.0.1:0\"\n", &through).await?;
+    let base = node.metrics_url()?.trim_end_matches("/metrics");
+    let page = String::from_utf8(aureole_tests::http::get(base, "/metrics")?.body)?;
+    assert!(page.contains("aureole_worker_arithmetic_info{arithmetic=\"scalar\"} 1"));
+    let names_it = |line: &str| line.contains("arithmetic") && line.contains("scalar");
+    assert!(node.log()?.lines().any(names_it));
     let mut provers = node.children()?;
     provers.retain(|child| child.command.contains("child prover"));
     assert!(!provers.is_empty());

@@ -69,7 +69,7 @@ const DEGREE_MAX: [(&str, &str); 1] = [("MAX_DEGREE", "129")];
 /// during later allocations, so an idle child would keep the gigabytes that a large circuit has passed through.
 const LARGE_BLOCKS: [(&str, &str); 1] = [("MIMALLOC_ARENA_MAX_OBJECT_SIZE", "64MiB")];
 
-/// The one variable that a child inherits. It names the vector instructions that a prover uses.
+/// Names the instructions that a prover uses. Each child gets this process's choice, which its log and metrics show.
 const ARITHMETIC: &str = "AUREOLE_ARITHMETIC";
 
 /// The operation of a child that has not set itself up yet, in errors.
@@ -134,7 +134,7 @@ impl Process {
             .env_clear()
             .envs(DEGREE_MAX)
             .envs(LARGE_BLOCKS)
-            .envs(std::env::var_os(ARITHMETIC).map(|name| (ARITHMETIC, name)))
+            .env(ARITHMETIC, aureole_prover::arithmetic())
             // Ctrl-C at a terminal goes to the whole process group, but only the node decides when
             // to drain.
             .process_group(0)

@@ -36,7 +36,7 @@ pub use limits::{BATCH_MAX, K_MAX};
 pub use mock::mock;
 pub use pair::KeyPair;
 pub use params::{ParamsDir, PastaParams, keys_in_memory, params_in_memory};
-pub use processor::processor;
+pub use processor::{arithmetic, processor};
 pub use proving::ProvingKeys;
 pub use speed::{Speed, proof_work};
 

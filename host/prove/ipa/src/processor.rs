@@ -21,6 +21,12 @@ pub fn processor() -> Result<(), Error> {
     needs(pasta_curves::BACKEND, &has)
 }
 
+/// The name of the arithmetic that our prover has chosen in this process, such as `avx2`.
+#[must_use]
+pub fn arithmetic() -> &'static str {
+    aureole_kernels::Arithmetic::fastest().name()
+}
+
 fn needs(backend: &str, has: &[(&'static str, bool)]) -> Result<(), Error> {
     let missing = has.iter().find(|(_, has)| !has);
     match missing {

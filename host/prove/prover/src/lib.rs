@@ -26,7 +26,7 @@ pub use aureole_check::{
 };
 pub use aureole_ipa::{
     BATCH_MAX, CRATES, Halo2Ipa, K_MAX, KEY_DOMAIN, ParamsDir, ProvingKeys, Speed, VerifyingKeys,
-    Vesta, VestaPoint, estimate, mock, processor, proof_work, verifying_bytes,
+    Vesta, VestaPoint, arithmetic, estimate, mock, processor, proof_work, verifying_bytes,
 };
 #[cfg(feature = "midnight")]
 pub use aureole_midnight as midnight;

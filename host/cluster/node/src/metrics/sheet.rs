@@ -456,6 +456,15 @@ fn worker(sheet: &mut Sheet, worker: &WorkerFacts) -> SheetResult {
     ] {
         sheet.figure(Gauge, &format!("aureole_worker_{name}"), help, value)?;
     }
+    sheet.family(
+        Gauge,
+        (
+            "aureole_worker_arithmetic_info",
+            "The instructions that this worker's provers compute with; always 1.",
+        ),
+        &["arithmetic"],
+        [(vec![aureole_prover::arithmetic().to_owned()], 1.0)],
+    )?;
     let blobs = worker.blob_bytes.map(|bytes| ("blobs", bytes));
     let caches = [("keys", worker.key_bytes), ("code", worker.code_bytes)];
     let caches = caches.into_iter().chain(blobs);

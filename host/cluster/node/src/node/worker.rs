@@ -56,6 +56,8 @@ pub(super) async fn start(
 ) -> Result<(Worker, WorkerSource), StartError> {
     let provers = provers_config(config)?;
     let slots = provers.size;
+    let arithmetic = aureole_prover::arithmetic();
+    tracing::info!(arithmetic, "the provers' arithmetic is chosen");
     let mut sandboxes = sandboxes_config(config, &provers);
     let code_dir = sandboxes.code_dir.clone();
     sandboxes.meters = meters.clone();
