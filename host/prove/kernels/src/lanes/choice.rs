@@ -98,11 +98,11 @@ impl Arithmetic {
             #[cfg(target_arch = "x86_64")]
             with!(Avx2: "avx2"),
             #[cfg(target_arch = "x86_64")]
-            with!(Fma: "avx2" "fma"),
+            with!(Fma: "avx2" "fma").filter(|_| super::long::fma::IS_COMPILED),
             #[cfg(avx512)]
             with!(Avx512: "avx2" "avx512f"),
             #[cfg(avx512)]
-            with!(Fma512: "avx2" "avx512f" "avx512dq"),
+            with!(Fma512: "avx2" "avx512f" "avx512dq").filter(|_| super::long::fma::IS_COMPILED),
             #[cfg(avx512)]
             with!(Ifma: "avx2" "avx512f" "avx512ifma"),
         ];

@@ -38,26 +38,30 @@ const TWO: f64 = 2.0;
 
 pub(super) struct Fma<F, R>(PhantomData<(F, R)>);
 
+/// Without optimisation a product would compute its bounds at run time, and take 800 KiB of the stack.
+pub(crate) const IS_COMPILED: bool = !cfg!(unoptimised);
+
 /// Whether the field is one of Pasta's or BN254's. The bounds of a product depend on the prime's limbs.
 pub(crate) const fn covers<F: Coordinate>() -> bool {
-    matches!(
-        F::ORDER,
-        [
-            0x992d_30ed_0000_0001 | 0x8c46_eb21_0000_0001,
-            _,
-            0,
-            0x4000_0000_0000_0000,
-            0,
-            0
-        ] | [
-            0x3c20_8c16_d87c_fd47 | 0x43e1_f593_f000_0001,
-            _,
-            _,
-            0x3064_4e72_e131_a029,
-            0,
-            0
-        ]
-    )
+    IS_COMPILED
+        && matches!(
+            F::ORDER,
+            [
+                0x992d_30ed_0000_0001 | 0x8c46_eb21_0000_0001,
+                _,
+                0,
+                0x4000_0000_0000_0000,
+                0,
+                0
+            ] | [
+                0x3c20_8c16_d87c_fd47 | 0x43e1_f593_f000_0001,
+                _,
+                _,
+                0x3064_4e72_e131_a029,
+                0,
+                0
+            ]
+        )
 }
 
 /// The limbs of an integer in two's complement.
