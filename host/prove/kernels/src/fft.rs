@@ -259,7 +259,8 @@ impl<F: Field> Twiddles<F> {
                     .transpose(places, each_lane(|row| &*results[row]));
             }
         });
-        self.second_pass(output.vectors.all_mut(), 0);
+        // A small transform needs no jobs for this pass.
+        crate::rounding::to_nearest(|| self.second_pass(output.vectors.all_mut(), 0));
     }
 
     /// The weighted transforms of eight points whose first point is in vector `group`.
