@@ -2,7 +2,6 @@
 
 mod note;
 
-use ::{halo2_proofs, orchard};
 use halo2_proofs::{plonk::create_proof, transcript::Blake2bWrite};
 use rand::{SeedableRng as _, rngs::StdRng};
 use voting_circuits::delegation::{delegation_cached_keys, verify_delegation_proof};

@@ -1,19 +1,16 @@
-//! The delegation of one note, which is the same in every call. The module above names the fork's crates.
+//! The delegation of one note, which is the same in every call.
 
+use halo2_proofs::pasta::{Fp, group::ff::PrimeField as _};
+use orchard::{
+    keys::{FullViewingKey, Scope, SpendingKey},
+    note::{Note, NoteVersion, RandomSeed, Rho},
+    tree::{MerkleHashOrchard, MerklePath},
+    value::NoteValue,
+};
 use rand::{SeedableRng as _, rngs::StdRng};
 use voting_circuits::delegation::{
     DelegationBundle, ImtProvider as _, RealNoteInput, SpacedLeafImtProvider,
     build_delegation_bundle,
-};
-
-use super::{
-    halo2_proofs::pasta::{Fp, group::ff::PrimeField as _},
-    orchard::{
-        keys::{FullViewingKey, Scope, SpendingKey},
-        note::{Note, NoteVersion, RandomSeed, Rho},
-        tree::{MerkleHashOrchard, MerklePath},
-        value::NoteValue,
-    },
 };
 
 pub fn delegation() -> DelegationBundle {

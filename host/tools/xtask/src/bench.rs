@@ -73,12 +73,6 @@ enum Bench {
         #[arg(long, default_value_t = 30)]
         proofs: u32,
     },
-    /// A node's processor time for the delegation of `voting-circuits`, compared with the crate's own on Zakura
-    Delegation {
-        /// Turns of three proofs on each side
-        #[arg(long, default_value_t = 5)]
-        rounds: u32,
-    },
     /// Time until a new node has the keys of a large circuit over Pasta, compared with upstream halo2
     Keys {
         /// The circuit has 2^k rows
@@ -237,7 +231,7 @@ fn all(quick: bool) -> Vec<Bench> {
         Bench::Api { seconds: of(15, 3) },
     ];
     if !quick {
-        benches.extend([Bench::Delegation { rounds: 5 }, Bench::Keys { k: 20 }]);
+        benches.push(Bench::Keys { k: 20 });
     }
     benches
 }
@@ -349,7 +343,6 @@ impl Bench {
         match self {
             Self::Overhead { proofs } => of_bench("overhead", proofs),
             Self::Throughput { proofs } => of_bench("throughput", proofs),
-            Self::Delegation { rounds } => of_bench("delegation", rounds),
             Self::Keys { k } => of_bench("keys", k),
             Self::ColdStart { rounds } => of_bench("cold-start", rounds),
             Self::Memory { proofs } => of_bench("memory", proofs),

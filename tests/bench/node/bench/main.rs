@@ -6,7 +6,6 @@
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
 mod cold_start;
-mod delegation;
 mod figures;
 mod keys;
 mod memory;
@@ -46,7 +45,6 @@ async fn main() -> anyhow::Result<()> {
     let quick = rest.first().is_some_and(|argument| argument == "quick");
     let line = match name.as_str() {
         "cold-start" => cold_start::run(count).await?,
-        "delegation" => delegation::run(count).await?,
         "keys" => keys::run(count).await?,
         "memory" => memory::run(count, quick).await?,
         "midnight" => midnight::run(count, &rest).await?,

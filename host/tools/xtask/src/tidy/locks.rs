@@ -5,9 +5,6 @@ use std::path::Path;
 
 use crate::shell;
 
-/// This plugin depends on a copy of the SDK that `aureole plugin build` writes.
-const WITHOUT_SDK: &str = "tests/bench/voting/plugin/Cargo.lock";
-
 /// Names each lock file that cargo would have to change.
 pub(super) fn check(workspace: &Path, files: &[String]) -> Vec<String> {
     let breach = |lock: &String| {
@@ -19,6 +16,5 @@ pub(super) fn check(workspace: &Path, files: &[String]) -> Vec<String> {
             "{lock}: run `cargo update --workspace --manifest-path {manifest}`\n{error:#}"
         ))
     };
-    let files = files.iter().filter(|file| *file != WITHOUT_SDK);
-    files.filter_map(breach).collect()
+    files.iter().filter_map(breach).collect()
 }

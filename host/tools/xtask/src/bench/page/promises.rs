@@ -102,13 +102,6 @@ pub(crate) const LEAD: &[Promise] = &[
         Target::AtLeast(1.45),
     ),
     promise(
-        "delegation",
-        "/ratio",
-        "a node's processor time / `voting-circuits` on Zakura, each with the witness",
-        Way::Turns,
-        Target::AtMost(0.75),
-    ),
-    promise(
         "keys",
         "/ratio",
         "parameters and keys at k = 20 over Pasta on a new node / upstream",
