@@ -62,8 +62,6 @@ enum Kind {
 struct Run {
     /// The program `aureole`.
     program: PathBuf,
-    /// This workspace in the program's checkout, from which it builds its plugins.
-    workspace: PathBuf,
     /// For the node's data and log, and the bundle.
     folder: PathBuf,
     /// For public parameters, which later runs use again.
@@ -78,20 +76,6 @@ struct Run {
 }
 
 impl Run {
-    /// The same run with the release in the checkout that `AUREOLE_RELEASED_CHECKOUT` names.
-    fn earlier(&self) -> Option<Self> {
-        let checkout = std::path::absolute(std::env::var_os("AUREOLE_RELEASED_CHECKOUT")?).ok()?;
-        Some(Self {
-            program: checkout.join("target/release/aureole"),
-            workspace: checkout.join("tests/bench/large"),
-            folder: self
-                .folder
-                .with_file_name("earlier")
-                .join(self.folder.file_name()?),
-            ..self.clone()
-        })
-    }
-
     /// Runs a step of the row that our speed has no part in, and keeps its results for `--reuse-stock`.
     fn stock<T: Serialize + DeserializeOwned>(
         &self,
@@ -144,12 +128,10 @@ fn main() -> anyhow::Result<()> {
         rows.extend(PUBLISHED.iter().filter_map(named));
     }
 
-    let workspace = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
-    let runs = workspace.join("target/runs");
+    let runs = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("target/runs");
     fs::create_dir_all(runs.join("params"))?;
     let run_of = |&(name, k, _): &Row| Run {
         program: program.clone(),
-        workspace: workspace.clone(),
         folder: runs.join(name),
         params: runs.join("params"),
         k,

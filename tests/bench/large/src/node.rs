@@ -47,7 +47,7 @@ pub fn build(run: &Run, plugin: &str, params: &Value) -> anyhow::Result<()> {
     fs::write(run.folder.join("params.json"), params.to_string())?;
     let built = aureole(run)
         .args(["plugin", "build", "-o", "plugin.wasm"])
-        .arg(run.workspace.join(plugin))
+        .arg(format!("{}/{plugin}", env!("CARGO_MANIFEST_DIR")))
         .output()?;
     ensure!(
         built.status.success(),

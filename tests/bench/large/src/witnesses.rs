@@ -1,4 +1,4 @@
-//! `cargo xtask bench sandbox`: large witnesses in the sandbox, beside native code and an earlier release.
+//! `cargo xtask bench sandbox`: large witnesses in the sandbox, beside native code.
 
 use std::{fs, process::Command};
 
@@ -15,28 +15,15 @@ const ROUNDS: usize = 3;
 struct Times {
     native: f64,
     ours: f64,
-    earlier: Option<f64>,
 }
 
 pub fn table(rows: &[Row], run_of: impl Fn(&Row) -> Run) -> anyhow::Result<()> {
-    println!(
-        "| circuit | sandbox, s | native, s | sandbox / native | sandbox / 0.1.1 |\n|---|---:|---:|---:|---:|"
-    );
+    println!("| circuit | sandbox, s | native, s | sandbox / native |\n|---|---:|---:|---:|");
     let mut line = json!({"bench": "sandbox"});
-    let mut show = |title: &str,
-                    kind: &str,
-                    Times {
-                        native,
-                        ours,
-                        earlier,
-                    }| {
-        let (ratio, gain) = (ours / native, earlier.map(|earlier| ours / earlier));
-        let shown = gain.map_or("–".to_owned(), |gain| format!("{gain:.2}"));
-        println!("| {title} | {ours:.2} | {native:.2} | **{ratio:.2}** | {shown} |");
-        for (name, figure) in [("native", Some(ratio)), ("earlier", gain)] {
-            let highest = &mut line[kind][name];
-            *highest = json!(figure.into_iter().chain(highest.as_f64()).reduce(f64::max));
-        }
+    let mut show = |title: &str, kind: &str, Times { native, ours }| {
+        let ratio = ours / native;
+        println!("| {title} | {ours:.2} | {native:.2} | **{ratio:.2}** |");
+        line[kind] = json!(ratio.max(line[kind].as_f64().unwrap_or_default()));
     };
     for row @ &(name, k, kind) in rows {
         let run = run_of(row);
@@ -52,13 +39,13 @@ pub fn table(rows: &[Row], run_of: impl Fn(&Row) -> Run) -> anyhow::Result<()> {
                 show(
                     title(name),
                     "other",
-                    by_turns(&run, run.earlier(), "pasta", &json!({"k": k}), natively)?,
+                    by_turns(&run, "pasta", &json!({"k": k}), natively)?,
                 );
                 continue;
             }
         };
-        let measure = |params: &Params, earlier| {
-            by_turns(&run, earlier, "base", &json!(params), || {
+        let measure = |params: &Params| {
+            by_turns(&run, "base", &json!(params), || {
                 let (circuit, building) = timed(|| params.circuit(Some(SECRET)));
                 native::over_bn254(&circuit, k).map(|(seconds, cells)| (building + seconds, cells))
             })
@@ -78,16 +65,12 @@ pub fn table(rows: &[Row], run_of: impl Fn(&Row) -> Run) -> anyhow::Result<()> {
         } else {
             "ecc"
         };
-        show(
-            title(name),
-            kind,
-            measure(&Params { pinning, ..plain }, run.earlier())?,
-        );
+        show(title(name), kind, measure(&Params { pinning, ..plain })?);
         if matches!(work, Work::Ecdsa(_)) {
             show(
                 "the same in the stage `Mock`, on both sides",
                 "mock",
-                measure(&plain, None)?,
+                measure(&plain)?,
             );
         }
     }
@@ -98,43 +81,35 @@ pub fn table(rows: &[Row], run_of: impl Fn(&Row) -> Run) -> anyhow::Result<()> {
 /// `natively` returns its seconds and the circuit's advice cells.
 fn by_turns(
     run: &Run,
-    earlier: Option<Run>,
     plugin: &str,
     params: &Value,
     natively: impl Fn() -> anyhow::Result<(f64, usize)>,
 ) -> anyhow::Result<Times> {
-    let mut sides = Vec::new();
-    for mut side in [run.clone()].into_iter().chain(earlier) {
-        // Rows of one plugin share its compiled code.
-        side.folder = side.folder.with_file_name(plugin);
-        node::build(&side, plugin, params)?;
-        fs::write(
-            side.folder.join("input.json"),
-            json!({"secret": SECRET}).to_string(),
-        )?;
-        sides.push((side, f64::INFINITY));
-    }
-    let mut native = f64::INFINITY;
+    // Rows of one plugin share its compiled code.
+    let run = Run {
+        folder: run.folder.with_file_name(plugin),
+        ..run.clone()
+    };
+    node::build(&run, plugin, params)?;
+    fs::write(
+        run.folder.join("input.json"),
+        json!({"secret": SECRET}).to_string(),
+    )?;
+    let (mut native, mut ours) = (f64::INFINITY, f64::INFINITY);
     for _ in 0..ROUNDS {
         let (seconds, cells) = natively()?;
         native = native.min(seconds);
-        for (side, least) in &mut sides {
-            let called = Command::new(run.program.with_file_name("bench"))
-                .arg("sandbox-call")
-                .args([&side.program, &side.folder])
-                .arg(cells.to_string())
-                .output()?;
-            ensure!(
-                called.status.success(),
-                "{}",
-                String::from_utf8_lossy(&called.stderr)
-            );
-            *least = least.min(String::from_utf8(called.stdout)?.trim().parse()?);
-        }
+        let called = Command::new(run.program.with_file_name("bench"))
+            .arg("sandbox-call")
+            .args([&run.program, &run.folder])
+            .arg(cells.to_string())
+            .output()?;
+        ensure!(
+            called.status.success(),
+            "{}",
+            String::from_utf8_lossy(&called.stderr)
+        );
+        ours = ours.min(String::from_utf8(called.stdout)?.trim().parse()?);
     }
-    Ok(Times {
-        native,
-        ours: sides[0].1,
-        earlier: sides.get(1).map(|side| side.1),
-    })
+    Ok(Times { native, ours })
 }

@@ -25,7 +25,7 @@ const PLUGINS: [&str; 2] = ["merkle", "preimage-evm"];
 const CALLERS: usize = 64;
 
 /// The table's rows: a figure's name, its decimal places and its text.
-const ROWS: [(&str, usize, &str); 16] = [
+const ROWS: [(&str, usize, &str); 14] = [
     (
         "answered",
         0,
@@ -41,8 +41,6 @@ const ROWS: [(&str, usize, &str); 16] = [
     ("two_ms", 2, "with 32 callers at each of two gateways, ms"),
     ("leader", 3, "the leader's share of that"),
     ("lone_ms", 1, "the time of a lone request, ms"),
-    ("lone_gateway", 2, "that time / the earlier release's"),
-    ("lone_leader", 2, "the same for a request to the leader"),
     (
         "flooded_ms",
         1,
@@ -61,8 +59,7 @@ struct Column {
 }
 
 pub(crate) async fn run(requests: usize) -> anyhow::Result<Value> {
-    let mut cluster = start(None, "verify = true").await?;
-    cluster.add_gateway("g2", "verify = true", None).await?;
+    let cluster = start().await?;
     let key = key_of(cluster.url("g1")?, "flood", Role::Submitter)
         .await?
         .secret;
@@ -79,14 +76,6 @@ pub(crate) async fn run(requests: usize) -> anyhow::Result<Value> {
         eprintln!("{plugin}: {:.3?}", column.figures);
         columns.push(column);
     }
-    if let Some(program) = std::env::var_os("AUREOLE_RELEASED") {
-        let earlier = start(Some(fs::canonicalize(program)?), "").await?;
-        for column in &mut columns {
-            column.compare(&cluster, &earlier, lone).await?;
-        }
-    } else {
-        eprintln!("AUREOLE_RELEASED names no program, so no earlier release is compared");
-    }
     println!("| | `{}` |\n|---|---|---|", PLUGINS.join("` | `"));
     for (name, places, text) in ROWS {
         if let [Some(one), Some(other)] = [0, 1].map(|at| columns[at].figure(name)) {
@@ -97,7 +86,6 @@ pub(crate) async fn run(requests: usize) -> anyhow::Result<Value> {
     let mut line = json!({
         "bench": "verify",
         "answered": both("answered").reduce(f64::min),
-        "lone": both("lone_gateway").chain(both("lone_leader")).reduce(f64::max),
         "memory": memory(&cluster, &columns, requests).await?,
     });
     for name in ["valid", "mixed", "leader", "neighbour"] {
@@ -106,16 +94,17 @@ pub(crate) async fn run(requests: usize) -> anyhow::Result<Value> {
     Ok(line)
 }
 
-/// Starts three coordinators, a worker and the gateway `g1`.
-async fn start(program: Option<PathBuf>, gateway: &str) -> anyhow::Result<Cluster> {
+/// Starts three coordinators, a worker and the gateways `g1` and `g2`.
+async fn start() -> anyhow::Result<Cluster> {
     let layout = Layout {
         workers: 1,
         slots: 2,
-        program: program.clone(),
         ..Layout::default()
     };
     let mut cluster = Cluster::start(layout).await?;
-    cluster.add_gateway("g1", gateway, program).await?;
+    for name in ["g1", "g2"] {
+        cluster.add_gateway(name, "verify = true", None).await?;
+    }
     for plugin in PLUGINS {
         cluster
             .upload(fs::read(
@@ -275,31 +264,6 @@ impl Column {
             ("flooded_ms", flooded),
             ("neighbour", flooded / lone),
         ]);
-        Ok(())
-    }
-
-    /// Lone requests go to the two clusters in turn.
-    async fn compare(
-        &mut self,
-        ours: &Cluster,
-        earlier: &Cluster,
-        count: usize,
-    ) -> anyhow::Result<()> {
-        let request = Requests::new(&self.claim, KEY)?;
-        let leaders = [ours.leader().await?, earlier.leader().await?];
-        for (name, here, there) in [
-            ("lone_gateway", "g1", "g1"),
-            ("lone_leader", &*leaders[0], &*leaders[1]),
-        ] {
-            let mut here = Caller::connect(ours.url(here)?).await?;
-            let mut there = Caller::connect(earlier.url(there)?).await?;
-            for _ in 0..count {
-                self.note([(
-                    name,
-                    here.time(&request).await? / there.time(&request).await?,
-                )]);
-            }
-        }
         Ok(())
     }
 }

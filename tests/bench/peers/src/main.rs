@@ -83,7 +83,6 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
     };
     let has_fma = Arithmetic::all().iter().any(|it| it.name() == "fma");
     provers.extend(has_fma.then_some(Prover::Fma));
-    provers.extend(std::env::var_os(side::EARLIER).map(|_| Prover::Earlier));
     let is_judged = |proof: &[u8]| {
         let claim = (&*witness.public_inputs.repeat(case.witnesses), proof);
         anyhow::Ok(backend.verify_proofs(&circuit, case.witnesses as u32, &[claim])?[0].is_valid())
@@ -140,7 +139,7 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
                 {
                     continue;
                 }
-                if matches!(prover, Prover::Scalar | Prover::Fma | Prover::Earlier) && index == 1 {
+                if matches!(prover, Prover::Scalar | Prover::Fma) && index == 1 {
                     continue;
                 }
                 let step = side.ask(Request::Prove(threads))?;

@@ -29,12 +29,7 @@ pub enum Prover {
     Fma,
     Zakura,
     Stock,
-    /// Ours, in the program that [`EARLIER`] names.
-    Earlier,
 }
-
-/// May name this program as another commit built it. That one then takes turns with ours, on one thread.
-pub const EARLIER: &str = "AUREOLE_EARLIER_PEERS";
 
 /// What a step took.
 #[derive(Debug, Serialize, Deserialize)]
@@ -79,11 +74,7 @@ pub fn backends(folder: &Path, prover: ProverKind) -> anyhow::Result<Backends> {
 
 impl Side {
     pub fn start(case: &Case, prover: Prover) -> anyhow::Result<Self> {
-        let (program, prover) = match prover {
-            Prover::Earlier => (std::env::var(EARLIER)?.into(), Prover::Aureole),
-            _ => (std::env::current_exe()?, prover),
-        };
-        let mut command = Command::new(program);
+        let mut command = Command::new(std::env::current_exe()?);
         command.envs((prover == Prover::Fma).then_some(("AUREOLE_ARITHMETIC", "fma")));
         command.args(["side", case.name, &serde_json::to_string(&prover)?]);
         let mut process = command

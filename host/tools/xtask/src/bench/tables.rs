@@ -44,15 +44,15 @@ pub(super) enum Table {
     Browser,
     /// Time of a proof in a bundled page without special headers, compared with Semaphore on two cores
     OrdinaryPage,
-    /// Cost and wait of callers' proofs at gateways, compared with upstream's verifiers and with AUREOLE_RELEASED
+    /// Cost and wait of callers' proofs at gateways, compared with upstream's verifiers
     Verify {
         /// Requests over which a gateway's memory is measured; the other counts are parts of it
         #[arg(long, default_value_t = VERIFY_REQUESTS)]
         requests: u32,
     },
-    /// Time of large witnesses in the sandbox, compared with native code and with AUREOLE_RELEASED_CHECKOUT
+    /// Time of large witnesses in the sandbox, compared with native code
     Sandbox,
-    /// A first and a warm task of a large circuit, compared with upstream halo2 and with AUREOLE_RELEASED_CHECKOUT
+    /// A first and a warm task of a large circuit, compared with upstream halo2
     Task,
     /// Time and memory of large circuits through a node, compared with upstream halo2; needs 16 GiB
     Large {

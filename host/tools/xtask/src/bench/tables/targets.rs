@@ -262,21 +262,21 @@ pub(super) const BROWSER: &[Promise] = &[
 pub(super) const SANDBOX: &[Promise] = &[
     promise(
         "sandbox",
-        "/ecc/native",
+        "/ecc",
         "halo2-ecc's witnesses in the sandbox / natively; highest of three (aim: 1)",
         Way::Turns,
         Target::AtMost(2.5),
     ),
     promise(
         "sandbox",
-        "/mock/native",
+        "/mock",
         "ECDSA's witness in the stage `Mock` / natively in that stage (aim: 0.15)",
         Way::Turns,
         Target::AtMost(0.4),
     ),
     promise(
         "sandbox",
-        "/other/native",
+        "/other",
         "the other large witnesses / natively; the highest (aim: 1.5)",
         Way::Turns,
         Target::AtMost(3.5),
