@@ -2,7 +2,8 @@
 #![cfg(target_os = "linux")]
 
 use std::fs::File;
-use std::process::{Child, Stdio};
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context as _, ensure};
 use aureole_tests::{Net, binary, cli, eventually, http, params_dir, plugin, share_code};
@@ -17,19 +18,22 @@ impl Drop for Running {
     }
 }
 
-/// The arguments of the command in backticks that begins with these words.
+/// The code in backticks that has these words.
 fn shown(words: &str) -> anyhow::Result<&'static str> {
-    let spans = include_str!("../../../README.md").split('`');
-    let mut commands = spans.filter_map(|span| span.strip_prefix("aureole "));
-    let command = commands.find(|command| command.starts_with(words));
-    command.with_context(|| format!("the README does not show `{words}`"))
+    let mut spans = include_str!("../../../README.md").split('`');
+    let code = spans.find(|span| span.contains(words));
+    let code = code.with_context(|| format!("the README does not show `{words}`"))?;
+    Ok(code.trim_start_matches("sh\n").trim())
 }
 
 #[tokio::test]
 async fn the_readmes_cluster_makes_a_proof_and_gives_tokens_to_workers() -> anyhow::Result<()> {
     let (net, folder) = (Net::new(5)?, tempfile::tempdir()?);
     let url = format!("http://{}:8080", net.address(2));
-    let run = |line: &str| cli::aureole(Some(&url), folder.path(), line.split(' '));
+    let run = |line: &str| {
+        let words = line.trim_start_matches("aureole ").split(' ');
+        cli::aureole(Some(&url), folder.path(), words)
+    };
     let mut init = shown("cluster init --dir")?.to_owned();
     for (host, name) in (1..).zip(["a:", "b:", "c:"]) {
         init = init.replace(name, &format!("{}:", net.address(host)));
@@ -37,12 +41,29 @@ async fn the_readmes_cluster_makes_a_proof_and_gives_tokens_to_workers() -> anyh
     run(&init)?.text()?;
 
     let names = "coordinator-1 coordinator-2 coordinator-3 worker-1 worker-2";
+    // With `exec`, the node is the process that the test kills.
+    let start = shown("aureole serve")?.replace("aureole serve", "exec \"$0\" serve");
     let mut processes = Vec::new();
     for (host, name) in (1..).zip(names.split(' ')) {
-        let own = folder.path().join("D").join(name);
+        let (original, own) = (
+            folder.path().join("D").join(name),
+            folder.path().join(format!("machine-{host}")),
+        );
+        ensure!(
+            Command::new("cp")
+                .arg("-r")
+                .args([&original, &own])
+                .status()?
+                .success()
+        );
+        // Namespaces share their files, but another machine cannot read the original.
+        std::fs::remove_dir_all(original)?;
         share_code(&own)?;
-        let mut serve = net.command(host, &binary()?);
-        serve.args(["serve", "--config"]).arg(own.join("node.toml"));
+        let mut serve = net.command(host, Path::new("/bin/sh"));
+        serve
+            .args(["-euc", &start])
+            .arg(binary()?)
+            .current_dir(&own);
         serve.env("AUREOLE_PARAMS_DIR", params_dir()?);
         serve
             .stdout(Stdio::null())

@@ -18,6 +18,7 @@ mod native;
 mod ports;
 mod publishing;
 mod randomness;
+mod readme;
 mod refusals;
 mod released;
 mod stack;
