@@ -39,7 +39,7 @@ pub(crate) struct Options {
 
 #[derive(Clone, Debug, Subcommand)]
 enum Verb {
-    /// Write the platform's page, the prover's summary and the targets from the newest results on this machine
+    /// Renew the tables and targets of the benches that have results in `target/bench`, and keep the others
     Page,
     /// Time and memory of one proof, compared with Zakura and upstream halo2; writes `docs/benchmarks.md`
     Prove {
@@ -210,7 +210,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The benches of the platform's page and of the prover's summary. `neighbour` and `fleet` are tests of load, whose
+/// The benches of the platform's page. `neighbour` and `fleet` are tests of load, whose
 /// figures are in `docs/bench-methods.md` and `docs/operating/size.md`.
 fn all(quick: bool) -> Vec<Bench> {
     let of = |full, few| if quick { few } else { full };
@@ -257,8 +257,9 @@ fn prove(workspace: &Path, cases: &[String]) -> anyhow::Result<()> {
         Command::new(workspace.join(PEERS)).args(cases),
     )?)?;
     if cases.is_empty() {
-        provers::write(workspace, &line)?;
-        page::keep(workspace, &provers::with_summary(line))?;
+        let line = provers::with_summary(line);
+        page::keep(workspace, &line)?;
+        page::renew(workspace, "prove", &line)?;
     }
     Ok(())
 }

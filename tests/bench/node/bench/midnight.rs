@@ -63,6 +63,11 @@ pub(crate) async fn run(rounds: u32, only: &[String]) -> anyhow::Result<Value> {
     if is_wanted("contract") {
         contract(&files, &mut ratios).await?;
     }
+    if let Some(rate) = ratios.0["per_second"].as_f64() {
+        println!(
+            "\nWith a long queue of outputs, Aureole answers {rate:.1} times as many requests a second."
+        );
+    }
     Ok(ratios.0)
 }
 

@@ -1,10 +1,10 @@
-//! Writes the benches' figures: the platform's page, the summary on the prover's page, and the page of targets.
+//! Writes the benches' figures: each into its page, and into the page of targets whether it meets its target.
 
 pub(super) mod promises;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs;
+use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::Context as _;
@@ -31,12 +31,9 @@ struct Row {
     figure: Option<f64>,
 }
 
-/// What one run of all benches measured.
+/// The figures of one or more benches.
 pub(super) struct Page {
-    promises: &'static [Promise],
     rows: Vec<Row>,
-    /// Date and commit of each measured bench.
-    measured: BTreeMap<&'static str, String>,
 }
 
 /// Stores a bench's result. The pages use the newest result of each bench.
@@ -50,17 +47,51 @@ pub(super) fn keep(workspace: &Path, line: &Value) -> anyhow::Result<()> {
         .with_context(|| format!("could not write to {LINES}"))
 }
 
-/// Prints the stored results, and writes them to the pages. The platform's part is written first, because the
-/// prover's needs benches that take much longer.
+/// Writes the stored results to the pages. A bench without a result keeps its figures there.
 pub(super) fn write(workspace: &Path) -> anyhow::Result<()> {
-    let platform = Page::kept(PROMISES, workspace)?;
-    println!("\n{}", platform.table());
-    platform.write(workspace)?;
-    write_block(workspace, TARGETS, "page", &platform.targets())?;
-    let lead = Page::kept(LEAD, workspace)?;
-    println!("{}", lead.table());
-    write_block(workspace, TARGETS, "prove", &lead.targets())?;
-    write_block(workspace, provers::PAGE, "page", &lead.summary())
+    for bench in benches(PROMISES).chain(benches(LEAD)) {
+        let file = format!("{LINES}/{bench}.json");
+        match fs::read(workspace.join(&file))
+            .and_then(|it| Ok(serde_json::from_slice::<Value>(&it)?))
+        {
+            Ok(line) => renew(workspace, bench, &line)?,
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                println!("`{bench}` has no result, so its figures stay")
+            }
+            Err(error) => return Err(error).context(format!("could not read {file}")),
+        }
+    }
+    Ok(())
+}
+
+/// Writes the result of `prove`, or of a bench of the platform's page.
+pub(super) fn renew(workspace: &Path, bench: &str, line: &Value) -> anyhow::Result<()> {
+    let promises = PROMISES.iter().chain(LEAD).filter(|it| it.bench == bench);
+    let page = Page::of(promises, std::slice::from_ref(line));
+    if bench == "prove" {
+        provers::write(workspace, line)?;
+    } else {
+        let section = page.section(bench, line);
+        edit(workspace, PAGE, bench, |old| {
+            with_section(old, bench, &section)
+        })?;
+    }
+    page.write_targets(workspace, bench)
+}
+
+/// Rewrites a page. `change` returns nothing if the page has no place for the bench.
+fn edit(
+    workspace: &Path,
+    page: &str,
+    bench: &str,
+    change: impl FnOnce(&str) -> Option<String>,
+) -> anyhow::Result<()> {
+    let path = workspace.join(page);
+    let old = fs::read_to_string(&path).with_context(|| format!("could not read {page}"))?;
+    let new = change(&old).with_context(|| {
+        format!("{page} has no place for `{bench}`: add one like another bench's")
+    })?;
+    fs::write(path, new).with_context(|| format!("could not write {page}"))
 }
 
 /// Replaces the block of a page that a bench writes.
@@ -70,11 +101,7 @@ pub(super) fn write_block(
     bench: &str,
     text: &str,
 ) -> anyhow::Result<()> {
-    let path = workspace.join(page);
-    let old = fs::read_to_string(&path).with_context(|| format!("could not read {page}"))?;
-    let new = with_block(&old, bench, text)
-        .with_context(|| format!("{page} lacks the comments around the figures of `{bench}`"))?;
-    fs::write(path, new).with_context(|| format!("could not write {page}"))
+    edit(workspace, page, bench, |old| with_block(old, bench, text))
 }
 
 /// The page with `text` between the comment that names a bench and the next [`BLOCK_END`].
@@ -85,39 +112,51 @@ pub(super) fn with_block(page: &str, bench: &str, text: &str) -> Option<String> 
     Some(format!("{before}{start}\n{text}{BLOCK_END}{after}"))
 }
 
+/// The page with `text` between a bench's heading and the next one.
+fn with_section(page: &str, bench: &str, text: &str) -> Option<String> {
+    let heading = format!("\n## {bench}\n");
+    let (before, rest) = page.split_once(&heading)?;
+    let after = rest.find("\n## ").map_or("", |at| &rest[at..]);
+    Some(format!("{before}{heading}\n{text}{after}"))
+}
+
+/// The page with `rows` in place of the adjacent rows that begin with a bench's name.
+pub(super) fn with_rows(page: &str, bench: &str, rows: &str) -> Option<String> {
+    let start = format!("| `{bench}` |");
+    let (before, rest) = page.split_at(page.find(&start)?);
+    let after: String = rest
+        .split_inclusive('\n')
+        .skip_while(|row| row.starts_with(&start))
+        .collect();
+    Some(format!("{before}{rows}{after}"))
+}
+
 // === impl Page ===
 
 impl Page {
     /// Finds each figure in the benches' results.
-    pub(super) fn of(promises: &'static [Promise], lines: &[Value]) -> Self {
+    pub(super) fn of(
+        promises: impl IntoIterator<Item = &'static Promise>,
+        lines: &[Value],
+    ) -> Self {
         let figure = |promise: &Promise| {
             let line = lines.iter().find(|line| line["bench"] == promise.bench)?;
             line.pointer(promise.pointer)?.as_f64()
         };
-        let rows = promises.iter().map(|promise| Row {
+        let rows = promises.into_iter().map(|promise| Row {
             promise,
             figure: figure(promise),
         });
-        let measured = benches(promises).filter_map(|bench| {
-            let line = lines.iter().find(|line| line["bench"] == bench)?;
-            Some((bench, measured(line)))
-        });
         Self {
-            promises,
             rows: rows.collect(),
-            measured: measured.collect(),
         }
     }
 
     /// All figures as one table in Markdown.
     pub(super) fn table(&self) -> String {
-        self.table_of(|_| true)
-    }
-
-    fn table_of(&self, is_shown: impl Fn(&Row) -> bool) -> String {
         let mut table =
             "| bench | figure | measured | target | met |\n|---|---|---|---|---|\n".to_owned();
-        for row in self.rows.iter().filter(|row| is_shown(row)) {
+        for row in &self.rows {
             let _ = writeln!(
                 table,
                 "| `{}` | {} | {} | {} | {} |",
@@ -131,81 +170,40 @@ impl Page {
         table
     }
 
-    /// A section for each bench: when it was measured, a link to its method, and its figures.
-    fn sections(&self) -> String {
-        let mut text = String::new();
-        for bench in benches(self.promises) {
-            let measured = self.measured.get(bench);
-            let measured = measured.map_or("Not measured.", String::as_str);
-            let _ = writeln!(
-                text,
-                "## {bench}\n\n[Method](bench-methods.md#{bench}). {measured}"
-            );
-            text.push_str("\n| figure | measured | how |\n|---|---|---|\n");
-            for row in self.rows.iter().filter(|row| row.promise.bench == bench) {
-                let _ = writeln!(
-                    text,
-                    "| {} | {} | {} |",
-                    row.promise.what,
-                    row.shown(),
-                    row.promise.way.shown()
-                );
-            }
-            text.push('\n');
+    /// A bench's section of the platform's page: a link to its method, when it was measured, and its figures.
+    fn section(&self, bench: &str, line: &Value) -> String {
+        let mut text = format!(
+            "[Method](bench-methods.md#{bench}). {}\n\n| figure | measured | how |\n|---|---|---|\n",
+            measured(line)
+        );
+        for row in &self.rows {
+            let Promise { what, way, .. } = row.promise;
+            let _ = writeln!(text, "| {what} | {} | {} |", row.shown(), way.shown());
         }
         text
     }
 
-    /// The page made from the stored results.
-    fn kept(promises: &'static [Promise], workspace: &Path) -> anyhow::Result<Self> {
-        let mut lines = Vec::new();
-        for bench in benches(promises) {
-            let path = workspace.join(LINES).join(format!("{bench}.json"));
-            let line = fs::read_to_string(&path).with_context(|| {
-                format!("{bench} has not been measured yet: run `cargo xtask bench {bench}`")
-            })?;
-            lines.push(serde_json::from_str(&line)?);
-        }
-        Ok(Self::of(promises, &lines))
-    }
-
-    /// The figures that have a target, each beside it.
-    pub(super) fn targets(&self) -> String {
-        self.dated(&self.table_of(|row| !matches!(row.promise.target, Target::Stated)))
-    }
-
-    /// All figures, without their targets.
-    fn summary(&self) -> String {
-        let mut table = "| figure | measured |\n|---|---|\n".to_owned();
+    /// Prints a bench's figures, and writes whether they meet their targets.
+    pub(super) fn write_targets(&self, workspace: &Path, bench: &str) -> anyhow::Result<()> {
+        let mut rows = String::new();
         for row in &self.rows {
-            let _ = writeln!(table, "| {} | {} |", row.promise.what, row.shown());
+            let Promise { what, target, .. } = row.promise;
+            if !matches!(target, Target::Stated) {
+                let _ = writeln!(
+                    rows,
+                    "| `{bench}` | {what} | {} | {} |",
+                    target.shown(),
+                    row.verdict()
+                );
+            }
         }
-        self.dated(&table)
-    }
-
-    /// A table, below the dates and commits of its figures.
-    fn dated(&self, table: &str) -> String {
-        let stamps: BTreeSet<&str> = self.measured.values().map(String::as_str).collect();
-        format!("{}\n\n{table}", Vec::from_iter(stamps).join(" "))
-    }
-
-    /// Writes the platform's page.
-    fn write(&self, workspace: &Path) -> anyhow::Result<()> {
-        let page = format!(
-            "# Benchmarks of the platform\n\n\
-             These are figures of whole nodes and clusters. [The prover has its own page](benchmarks.md).\n\
-             Each figure comes from one run on one machine. Most are ratios of two things measured in the same run, because a ratio depends much less on the machine than a time does. `A / B` means A divided by B.\n\n\
-             | how | meaning |\n\
-             |---|---|\n\
-             | alternating | both sides in turns, so that noise on the machine affects both |\n\
-             | in sequence | first one side, then the other |\n\
-             | absolute | one value, in the unit given |\n\
-             | calculated | from other figures of the run |\n\n\
-             `cargo xtask bench` measures everything and writes this page; `cargo xtask bench NAME` measures one section.\n\n{}",
-            self.sections()
-        );
-        let page = format!("{}\n", page.trim_end());
-        fs::write(workspace.join(PAGE), page).with_context(|| format!("could not write {PAGE}"))
+        if rows.is_empty() {
+            return Ok(());
+        }
+        println!("\n{}", self.table());
+        edit(workspace, TARGETS, bench, |old| {
+            with_rows(old, bench, &rows)
+        })
     }
 }
 
@@ -312,13 +310,29 @@ mod tests {
     }
 
     #[test]
-    fn the_pages_have_the_blocks_that_a_run_replaces() {
-        let targets = include_str!("../../../../../docs/targets.md");
-        let prover = include_str!("../../../../../docs/benchmarks.md");
-        for (page, bench) in [(targets, "page"), (targets, "prove"), (prover, "page")] {
-            assert!(with_block(page, bench, "").is_some(), "{bench}");
+    fn a_result_renews_its_own_figures_and_verdicts_and_the_others_stay() -> anyhow::Result<()> {
+        let copy = copy_of_the_pages()?;
+        let read = |page| fs::read_to_string(copy.path().join(page));
+        let others = |page: &str| {
+            Vec::from_iter(
+                page.lines()
+                    .filter(|it| !it.contains("#scale)") && !it.contains("per second with two"))
+                    .map(str::to_owned),
+            )
+        };
+        let before = [others(&read(PAGE)?), others(&read(TARGETS)?)];
+        for (ratio, met) in [(1.95, "yes"), (1.5, "no")] {
+            let line = json!({"bench": "scale", "ratio": ratio, "date": "2026-11-24", "commit": "0123abcd"});
+            keep(copy.path(), &line)?;
+            write(copy.path())?;
+            let (page, targets) = (read(PAGE)?, read(TARGETS)?);
+            assert!(page.contains("#scale). Measured on 2026-11-24 at 0123abcd.\n"));
+            assert!(page.contains(&format!("one worker | {ratio:.3} | alternating |\n")));
+            assert!(targets.contains(&format!("one worker | at least 1.9 | {met} |\n")));
+            assert_eq!(targets.matches("| `scale` |").count(), 1);
+            assert_eq!([others(&page), others(&targets)], before);
         }
-        assert!(prover.contains(provers::SUMMARY));
+        Ok(())
     }
 
     #[test]
@@ -330,25 +344,22 @@ mod tests {
     }
 
     #[test]
-    fn each_bench_has_one_section_which_says_when_it_was_measured_and_how() {
-        let page = Page::of(
-            PROMISES,
-            &[
-                json!({"bench": "scale", "ratio": 1.95, "date": "2026-11-24", "commit": "0123abcd"}),
-                json!({"bench": "failover", "median_s": 1.6}),
-            ],
-        );
-        let sections = page.sections();
-        assert!(sections.contains("## scale\n\n[Method]("));
-        assert!(sections.contains("#scale). Measured on 2026-11-24 at 0123abcd.\n"));
-        assert!(sections.contains("| 1.950 | alternating |\n"));
-        assert!(sections.contains("#failover). Measured before dates"));
-        assert!(sections.contains("#witness). Not measured."));
-        let mut names: Vec<_> = benches(PROMISES).collect();
-        let count = names.len();
-        assert_eq!(sections.matches("\n| figure |").count(), count);
-        names.sort_unstable();
-        names.dedup();
-        assert_eq!(names.len(), count, "a bench's promises stand together");
+    fn each_bench_has_its_places_in_the_pages() -> anyhow::Result<()> {
+        let (copy, mut seen) = (copy_of_the_pages()?, Vec::new());
+        for bench in benches(PROMISES).chain(benches(LEAD)) {
+            assert!(!seen.contains(&bench), "a bench's promises stand together");
+            seen.push(bench);
+            renew(copy.path(), bench, &json!({"bench": bench, "rows": []}))?;
+        }
+        Ok(())
+    }
+
+    fn copy_of_the_pages() -> anyhow::Result<tempfile::TempDir> {
+        let copy = tempfile::tempdir()?;
+        fs::create_dir(copy.path().join("docs"))?;
+        for page in [PAGE, TARGETS, provers::PAGE] {
+            fs::copy(crate::workspace()?.join(page), copy.path().join(page))?;
+        }
+        Ok(copy)
     }
 }

@@ -7,12 +7,14 @@ use std::path::Path;
 use anyhow::Context as _;
 use serde_json::{Value, json};
 
+use super::page::{TARGETS, measured, write_block};
+
 /// The page and its chart, relative to the workspace.
 pub(super) const PAGE: &str = "docs/benchmarks.md";
 const CHART: &str = "docs/benchmarks.svg";
 
 /// From this section on, the page has the figures of other benches.
-pub(super) const SUMMARY: &str = "\n## Summary\n";
+const OTHERS: &str = "\n## Witnesses in the sandbox\n";
 
 /// Each prover's key in a row, its name, and its colour.
 const PROVERS: [(&str, &str, &str); 3] = [
@@ -118,16 +120,42 @@ fn title(row: &Value) -> String {
     format!("{} ({curve})", row["title"].as_str().unwrap_or_default())
 }
 
+/// A table with a row for each circuit.
+fn table(rows: &[Value], headings: &str, cells: &dyn Fn(&Value) -> String) -> String {
+    let head = format!(
+        "| circuit | {headings} |\n|---|{}\n",
+        "---:|".repeat(headings.split('|').count())
+    );
+    rows.iter().fold(head, |table, row| {
+        format!("{table}| {} | {} |\n", title(row), cells(row))
+    })
+}
+
+fn number(value: &Value) -> String {
+    value.as_f64().map(rounded).unwrap_or_default()
+}
+
+/// The table for contributors, on the page of targets.
+fn limit_and_estimates(rows: &[Value]) -> String {
+    table(
+        rows,
+        "multiplications, millions | their least time, s | fastest run on one thread / that time | estimated / measured time | estimated / measured memory without tables",
+        &|row| {
+            let ours = &row["Aureole"];
+            format!(
+                "{} | {} | {} | {} | {}",
+                rounded(ours["multiplications"].as_f64().unwrap_or_default() / 1e6),
+                number(&ours["least_s"]),
+                over(over_least(row), Some(1.0)),
+                over(middle(&row["estimated_s"]), middle(&ours["all_cores_s"])),
+                over(row["estimated_mib"].as_f64(), ours["first_mib"].as_f64())
+            )
+        },
+    )
+}
+
 fn page(line: &Value, rows: &[Value]) -> String {
-    let table = |headings: &str, cells: &dyn Fn(&Value) -> String| {
-        let head = format!(
-            "| circuit | {headings} |\n|---|{}\n",
-            "---:|".repeat(headings.split('|').count())
-        );
-        rows.iter().fold(head, |table, row| {
-            format!("{table}| {} | {} |\n", title(row), cells(row))
-        })
-    };
+    let table = |headings: &str, cells: &dyn Fn(&Value) -> String| table(rows, headings, cells);
     let over_peers = |row: &Value, field: &str| {
         format!(
             "{} | {}",
@@ -165,7 +193,6 @@ fn page(line: &Value, rows: &[Value]) -> String {
         "Aureole, s | Zakura, s | upstream, s | Aureole / fastest peer",
         &|row| over_peers(row, "key_s"),
     );
-    let number = |value: &Value| value.as_f64().map(rounded).unwrap_or_default();
     let first = table(
         "Aureole, s | Aureole, MiB | Zakura, MiB | upstream, MiB | Aureole / leanest peer",
         &|row| {
@@ -196,52 +223,26 @@ fn page(line: &Value, rows: &[Value]) -> String {
             )
         },
     );
-    let limit = table(
-        "multiplications, millions | their least time, s | fastest run on one thread / that time",
-        &|row| {
-            let ours = &row["Aureole"];
-            format!(
-                "{} | {} | {}",
-                rounded(ours["multiplications"].as_f64().unwrap_or_default() / 1e6),
-                number(&ours["least_s"]),
-                over(over_least(row), Some(1.0))
-            )
-        },
-    );
-    let estimates = table(
-        "estimated / measured time | estimated / measured memory without tables",
-        &|row| {
-            let ours = &row["Aureole"];
-            format!(
-                "{} | {}",
-                over(middle(&row["estimated_s"]), middle(&ours["all_cores_s"])),
-                over(row["estimated_mib"].as_f64(), ours["first_mib"].as_f64())
-            )
-        },
-    );
+    let mean = number(&line["summary"]["one_thread"]);
     format!(
         "# Benchmarks\n\n\
-         This page compares our prover with the fastest other halo2 provers, which we call its peers. `A / B` means A divided by B. For times and memory, lower is better: a ratio of 0.5 means twice as fast.\n\n\
+         This page compares our prover with the fastest other halo2 provers, which we call its peers. `A / B` means A divided by B. For times and memory, lower is better: a ratio of 0.5 means twice as fast. The tables come from different machines and days, so compare times only within one table.\n\n\
          The first table has one proof on all cores, with its proving key in memory.\n\
          {} Our arithmetic was {}.\n\n{all_cores}\n\
          ![Seconds for one proof of each circuit, by prover](benchmarks.svg)\n\n\
          - **Zakura** is `zakura-halo2-proofs` 2.2.0 with assembly and its precomputed tables. It has no KZG.\n\
          - **Upstream** is `halo2_proofs` 0.4.2 or, for KZG, `halo2-axiom` 0.5.3, both with assembly.\n\
          - All provers get the same recorded witness, and take turns, each in its own process. Upstream halo2 verifies their proofs.\n\
-         - A time is the median of several runs, and ± says how far the farthest run is from it. A time without ± is one run. The speed-ups, the summary and the ratios without AVX compare the fastest runs. Memory is the process's peak, with precomputed tables.\n\
+         - A time is the median of several runs, and ± says how far the farthest run is from it. A time without ± is one run. The speed-ups, the geometric mean and the ratios without AVX compare the fastest runs. Memory is the process's peak, with precomputed tables.\n\
          - Our time includes making the proof's random polynomials. On a server, an idle worker makes them in advance.\n\n\
-         `cargo xtask bench prove` measures all of this and writes this page. [The method](bench-methods.md#prove) describes the circuits.\n\
+         `cargo xtask bench prove` writes the first five tables. [The method](bench-methods.md#prove) describes the circuits.\n\
          See also [how the prover works](prover.md), and [the figures of whole nodes and clusters](platform-benchmarks.md).\n\n\
-         ## On one thread\n\n{one_thread}\n\
+         ## On one thread\n\nOver Pasta, the geometric mean of Aureole / Zakura is {mean}.\n\n{one_thread}\n\
          ## On many cores (calculated)\n\nWe split the proof into jobs for 16 or 64 threads, time each job on one core, and [simulate the schedule](bench-methods.md#prove). \
          Work is the sum of the jobs' times, and the critical path is their longest chain, both for 64 threads. The last two columns check the simulation against measured times. [Whole tasks](#whole-tasks-also-on-many-cores) also have a witness and a check.\n\n{many_cores}\n\
          ## Making the proving key\n\nThe time to make the verifying key and the proving key on all cores, without precomputed tables.\n\n{keys}\n\
-         ## Without tables\n\nA key has no precomputed tables at its first proof. This is the time of that proof on all cores, and the peak memory up to its end.\n\n{first}\n\
-         ## The limit\n\nWe count the field multiplications of one proof with precomputed tables. \
-         Their least time is how long one thread would need for them alone, at the best rate that this processor showed. \
-         Our algorithms cannot be faster with this arithmetic.\n\n{limit}\n\
-         ## Estimates\n\nBefore a circuit's first proof, `aureole plugin inspect` and the scheduler estimate its time and memory from its shape. The measured memory here is that of the bench's process. [The platform's benchmarks](platform-benchmarks.md#memory) compare the estimate with a worker's memory.\n\n{estimates}",
-        super::page::measured(line),
+         ## Without tables\n\nA key has no precomputed tables at its first proof. This is the time of that proof on all cores, and the peak memory up to its end.\n\n{first}",
+        measured(line),
         line["arithmetic"].as_str().unwrap_or("unknown"),
     )
 }
@@ -307,17 +308,18 @@ fn chart(rows: &[Value]) -> String {
     )
 }
 
-/// Writes the page and its chart.
+/// Writes the page, its chart, and the table for contributors.
 pub(super) fn write(workspace: &Path, line: &Value) -> anyhow::Result<()> {
     let rows = line["rows"]
         .as_array()
         .context("the bench's result has no rows")?;
     let old = fs::read_to_string(workspace.join(PAGE)).unwrap_or_default();
-    let rest = old.find(SUMMARY).map_or("", |at| &old[at..]);
+    let others = old.find(OTHERS);
+    let rest = &old[others.with_context(|| format!("{PAGE} lacks `{}`", OTHERS.trim()))?..];
     for (path, text) in [(PAGE, page(line, rows) + rest), (CHART, chart(rows))] {
         fs::write(workspace.join(path), text).with_context(|| format!("could not write {path}"))?;
     }
-    Ok(())
+    write_block(workspace, TARGETS, "prove", &limit_and_estimates(rows))
 }
 
 /// Adds the figures that have a target. Each is the worst or the mean of some rows.
@@ -325,20 +327,15 @@ pub(super) fn with_summary(mut line: Value) -> Value {
     let rows = line["rows"].as_array().map_or(&[][..], Vec::as_slice);
     let of =
         |figure: &dyn Fn(&Value) -> Option<f64>| Vec::from_iter(rows.iter().filter_map(figure));
-    let lowest_speed_up = |cores: &str, names: [&str; 2]| {
-        let named = |row: &&Value| names.iter().any(|name| row["name"] == *name);
-        let speed_ups = rows
-            .iter()
-            .filter(named)
-            .filter_map(|row| speed_up(row, cores));
-        speed_ups.reduce(f64::min)
-    };
+    let on_64 = rows
+        .iter()
+        .filter(|row| row["name"] == "sha256" || row["name"] == "hashes-18")
+        .filter_map(|row| speed_up(row, "64"));
     let highest = |figures: Vec<f64>| figures.into_iter().reduce(f64::max);
     let over_zakura = |side| of(&|row| Some(alone(row, side)? / alone(row, "Zakura")?));
     let vector = over_zakura("Aureole");
     line["summary"] = json!({
-        "on_16": lowest_speed_up("16", ["merkle-32", "action"]),
-        "on_64": lowest_speed_up("64", ["sha256", "hashes-18"]),
+        "on_64": on_64.reduce(f64::min),
         "scalar": highest(over_zakura("Scalar")),
         "one_thread": vector.iter().product::<f64>().powf(1.0 / vector.len() as f64),
         "over_least": highest(of(&over_least)),
@@ -356,10 +353,10 @@ mod tests {
 
     #[test]
     fn a_target_is_held_against_the_worst_of_its_circuits() {
-        let row = |name: &str, ours: f64, on_16: f64| {
+        let row = |name: &str, ours: f64, on_64: f64| {
             json!({
                 "name": name, "backend": "halo2-ipa",
-                "forecast": {"one": {"time_s": [ours, 9.0, 9.0]}, "16": {"time_s": [on_16]}},
+                "forecast": {"one": {"time_s": [ours, 9.0, 9.0]}, "64": {"time_s": [on_64]}},
                 "Aureole": {"one_thread_s": [9.0, ours, 9.0], "least_s": 0.5, "mib": 9.0},
                 "Scalar": {"one_thread_s": [2.0 * ours]},
                 "Zakura": {"one_thread_s": [8.0]},
@@ -367,12 +364,12 @@ mod tests {
             })
         };
         let rows = [
-            row("merkle-32", 1.0, 0.125),
-            row("action", 4.0, 1.0),
+            row("sha256", 1.0, 0.125),
+            row("hashes-18", 4.0, 1.0),
             row("wide", 2.0, 2.0),
         ];
         let expected = json!({
-            "on_16": 4.0, "on_64": null, "scalar": 1.0, "one_thread": 0.25, "over_least": 8.0, "kzg_memory": null,
+            "on_64": 4.0, "scalar": 1.0, "one_thread": 0.25, "over_least": 8.0, "kzg_memory": null,
         });
         assert_eq!(with_summary(json!({"rows": rows}))["summary"], expected);
     }

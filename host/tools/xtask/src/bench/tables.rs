@@ -1,5 +1,5 @@
 //! The benches whose programs print a table of the manual in Markdown. A run puts that table into its page, and its
-//! figures into the page of targets.
+//! verdicts into the page of targets.
 
 mod targets;
 
@@ -98,12 +98,7 @@ impl Table {
         let (line, (name, path, promises)) = (stamp.on(line)?, self.place());
         let table = format!("{}\n\n{table}", page::measured(&line));
         page::write_block(workspace, path, name, &table)?;
-        if promises.is_empty() {
-            return Ok(());
-        }
-        let targets = Page::of(promises, &[line]).targets();
-        println!("\n{targets}");
-        page::write_block(workspace, page::TARGETS, name, &targets)
+        Page::of(promises, &[line]).write_targets(workspace, name)
     }
 
     /// The bench's name, the page of its table, and its targets.
@@ -175,11 +170,10 @@ mod tests {
         let workspace = crate::workspace()?;
         let read = |path: &str| std::fs::read_to_string(workspace.join(path));
         for (name, path, promises) in Table::all().iter().map(Table::place) {
-            let targets = promises.first().map(|_| page::TARGETS);
-            for path in [path].into_iter().chain(targets) {
-                let written = page::with_block(&read(path)?, name, "");
-                assert!(written.is_some(), "{name} in {path}");
-            }
+            let written = page::with_block(&read(path)?, name, "");
+            assert!(written.is_some(), "{name} in {path}");
+            let rows = page::with_rows(&read(page::TARGETS)?, name, "");
+            assert_eq!(rows.is_none(), promises.is_empty(), "{name}");
             assert!(promises.iter().all(|promise| promise.bench == name));
             assert!(read("docs/bench-methods.md")?.contains(&format!("\n## {name}\n")));
         }

@@ -54,13 +54,6 @@ pub(crate) const fn promise(
 pub(crate) const LEAD: &[Promise] = &[
     promise(
         "prove",
-        "/summary/on_16",
-        "calculated speed-up on 16 cores; lowest of the Merkle path of 32 and the Action",
-        Way::Derived,
-        Target::Stated,
-    ),
-    promise(
-        "prove",
         "/summary/on_64",
         "calculated speed-up on 64 cores; lowest at k = 17 and 18",
         Way::Derived,
@@ -94,20 +87,6 @@ pub(crate) const LEAD: &[Promise] = &[
         Way::After,
         Target::AtMost(1.2),
     ),
-    promise(
-        "throughput",
-        "/over_best",
-        "proofs per second of a default node / Zakura in its faster arrangement",
-        Way::Turns,
-        Target::AtLeast(1.45),
-    ),
-    promise(
-        "keys",
-        "/ratio",
-        "parameters and keys at k = 20 over Pasta on a new node / upstream",
-        Way::After,
-        Target::AtMost(1.0),
-    ),
 ];
 
 /// In the order of the platform's page. The figures of a bench must follow each other.
@@ -129,7 +108,7 @@ pub(crate) const PROMISES: &[Promise] = &[
     promise(
         "overhead",
         "/verified_cores_per_core",
-        "cores that can prove for each core that verifies on the leader, lowest of three sizes",
+        "cores that can prove for each core that verifies one proof at a time, lowest of three sizes",
         Way::Derived,
         Target::AtLeast(4.0),
     ),
@@ -149,6 +128,13 @@ pub(crate) const PROMISES: &[Promise] = &[
     ),
     promise(
         "throughput",
+        "/over_best",
+        "proofs per second of a default node / Zakura in its faster arrangement",
+        Way::Turns,
+        Target::AtLeast(1.45),
+    ),
+    promise(
+        "throughput",
         "/platform_per_s",
         "the node's proofs per second, Merkle path of 32",
         Way::Alone,
@@ -164,9 +150,16 @@ pub(crate) const PROMISES: &[Promise] = &[
     promise(
         "throughput",
         "/slowest_over_lone",
-        "the same for the slowest task of a long queue / a task alone",
+        "running time of the slowest task of a long queue / a task alone",
         Way::Derived,
         Target::AtMost(2.0),
+    ),
+    promise(
+        "keys",
+        "/ratio",
+        "parameters and keys at k = 20 over Pasta on a new node / upstream",
+        Way::After,
+        Target::AtMost(1.0),
     ),
     promise(
         "cold-start",
@@ -241,14 +234,14 @@ pub(crate) const PROMISES: &[Promise] = &[
     promise(
         "replay",
         "/proving_cores",
-        "cores that can prove for a coordinator with 16 cores, Merkle path of 32",
+        "cores that can prove for a coordinator whose 16 cores verify in batches, Merkle path of 32",
         Way::Derived,
         Target::AtLeast(5000.0),
     ),
     promise(
         "replay",
         "/small_proving_cores",
-        "cores that can prove for a coordinator with 16 cores, Merkle path of 8",
+        "the same for a Merkle path of 8",
         Way::Derived,
         Target::Stated,
     ),
