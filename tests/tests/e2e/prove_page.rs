@@ -6,7 +6,7 @@ use std::process::Command;
 
 use anyhow::ensure;
 use aureole_servers::Need;
-use aureole_tests::{KEY, Node, Options, binary, params_dir};
+use aureole_tests::{KEY, Node, Options, binary, http, params_dir};
 
 use crate::below_path::proxied;
 
@@ -30,6 +30,23 @@ async fn told(story: &str, node: &Node) -> anyhow::Result<()> {
         "{}",
         String::from_utf8_lossy(&output.stderr)
     );
+    Ok(())
+}
+
+#[test]
+fn the_page_links_to_the_licences_of_its_code() -> anyhow::Result<()> {
+    let node = Node::start()?;
+    let page = String::from_utf8(http::get(node.url(), "/prove")?.body)?;
+    assert!(page.contains(r#"href="prove/licences.txt""#));
+    let file = http::get(node.url(), "/prove/licences.txt")?;
+    assert_eq!(
+        file.header("content-type"),
+        Some("text/plain; charset=utf-8")
+    );
+    let text = String::from_utf8(file.body)?;
+    for words in ["Apache License", "\nhalo2_proofs ", "\nhalo2_gadgets "] {
+        assert!(text.contains(words), "{words}");
+    }
     Ok(())
 }
 

@@ -43,6 +43,7 @@ fn files(shared: &Shared) -> &PageFiles {
         files.add("index.html", include_str!("../prove/index.html"));
         files.add("app.js", include_str!("../prove/app.js"));
         files.add("ballot.js", include_str!("../prove/ballot.js"));
+        files.add("licences.txt", include_str!("../prove/licences.txt"));
         files.add("plugin.js", include_str!("../prove/plugin.js"));
         files.add("sources.js", include_str!("../prove/sources.js"));
         files.add("vote.css", include_str!("../prove/vote.css"));

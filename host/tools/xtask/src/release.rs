@@ -42,7 +42,7 @@ enum Step {
     Verifier,
     /// Renew the prover for browsers and Node
     Prover,
-    /// Renew the licences that the image and the page /verify carry
+    /// Renew the licences that the image and the pages /verify and /prove carry
     Licences,
     /// Pack the crates
     Crates,

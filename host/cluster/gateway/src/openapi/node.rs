@@ -163,7 +163,14 @@ fn verifier_and_prover() -> [Operation; 4] {
                 "",
             )
             .with(parameters::console_file())
-            .replies(200, "application/json", Shape::Json, ETAG, "A file."),
+            .replies(200, "application/json", Shape::Json, ETAG, "A file.")
+            .replies(
+                200,
+                "text/plain; charset=utf-8",
+                Shape::Text,
+                ETAG,
+                "A file.",
+            ),
     ]
     .map(|operation| {
         operation.with(parameters::if_none_match()).replies(

@@ -13,11 +13,14 @@ use crate::shell;
 /// The file beside the program.
 pub(super) const LIBRARIES: &str = "LICENSES-LIBRARIES";
 
-/// The file of the image. It is committed, as is the next, because docker and cargo build without this tool.
+/// The file of the image. It is committed, as are the next two, because docker and cargo build without this tool.
 pub(crate) const OF_IMAGE: &str = "deployments/containers/LICENSES";
 
 /// The file that the page `/verify` shows.
 const OF_PAGE: &str = "host/verify/page/page/LICENSES";
+
+/// The file that the page `/prove` links to.
+const OF_PROVE_PAGE: &str = "host/cluster/gateway/prove/licences.txt";
 
 const HEAD: &str = "\
 You may use Aureole under the Apache License 2.0 or the MIT license, as you choose. Their texts come first.
@@ -65,6 +68,12 @@ pub(super) const ZKIR: Build = Build {
     target: "wasm32-unknown-unknown",
 };
 
+/// The first-party plugins. The others add no library to this one's.
+const PLUGINS: Build = Build {
+    folder: "plugins/merkle",
+    ..ZKIR
+};
+
 struct Library {
     /// Its licence as an SPDX expression.
     licence: String,
@@ -82,23 +91,22 @@ pub(crate) fn write(workspace: &Path, root: &Path) -> anyhow::Result<Vec<String>
     for (file, text) in [
         (OF_IMAGE, image),
         (OF_PAGE, gather(workspace, &[VERIFIER])?),
+        (OF_PROVE_PAGE, gather(workspace, &[PROVER, PLUGINS])?),
     ] {
         fs::create_dir_all(root.join(file).with_file_name(""))?;
         fs::write(root.join(file), text)?;
     }
-    Ok(vec![OF_IMAGE.into(), OF_PAGE.into()])
+    Ok(vec![OF_IMAGE.into(), OF_PAGE.into(), OF_PROVE_PAGE.into()])
 }
 
 /// The licences of the program for these targets, with the modules that it carries.
 pub(super) fn of_program(workspace: &Path, targets: &[&'static str]) -> anyhow::Result<String> {
-    let build = |folder, target| Build {
-        folder,
+    let mut builds = vec![PLUGINS, PROVER, VERIFIER, ZKIR];
+    builds.extend(targets.iter().map(|&target| Build {
+        folder: "host/cli",
         features: "",
         target,
-    };
-    // The other bundled plugins add no library.
-    let mut builds = vec![build("plugins/merkle", ZKIR.target), PROVER, VERIFIER, ZKIR];
-    builds.extend(targets.iter().map(|it| build("host/cli", *it)));
+    }));
     gather(workspace, &builds)
 }
 
