@@ -134,7 +134,9 @@ step_bench() {
     {
         # Three rounds of the others would add twenty minutes.
         by_turns "${programs[0]}" 3
-        for program in "${programs[@]:1}"; do by_turns "$program" 1; done
+        # The older orchard is checked too, but its rows would repeat those above.
+        by_turns "${programs[1]}" 1 >/dev/null
+        for program in "${programs[@]:2}"; do by_turns "$program" 1; done
     } | with_highest
 }
 

@@ -238,7 +238,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
          `cargo xtask bench prove` writes the first five tables. [The method](bench-methods.md#prove) describes the circuits.\n\
          See also [how the prover works](prover.md), and [the figures of whole nodes and clusters](platform-benchmarks.md).\n\n\
          ## On one thread\n\nOver Pasta, the geometric mean of Aureole / Zakura is {mean}.\n\n{one_thread}\n\
-         ## On many cores (calculated)\n\nWe split the proof into jobs for 16 or 64 threads, time each job on one core, and [simulate the schedule](bench-methods.md#prove). \
+         ## On many cores (calculated)\n\nWe [simulate the schedule](bench-methods.md#prove) of a proof's jobs. \
          Work is the sum of the jobs' times, and the critical path is their longest chain, both for 64 threads. The last two columns check the simulation against measured times. [Whole tasks](#whole-tasks-also-on-many-cores) also have a witness and a check.\n\n{many_cores}\n\
          ## Making the proving key\n\nThe time to make the verifying key and the proving key on all cores, without precomputed tables.\n\n{keys}\n\
          ## Without tables\n\nA key has no precomputed tables at its first proof. This is the time of that proof on all cores, and the peak memory up to its end.\n\n{first}",
