@@ -166,6 +166,20 @@ impl Host {
         Annotations::decode(&names).map_err(|error| clean_problem("plugin.output_malformed", error))
     }
 
+    /// The author's name for each pair of advice column and row, or an empty one.
+    pub(crate) async fn cell_names(
+        &self,
+        recording: &Recording,
+        cells: &[(u32, u32)],
+    ) -> Answer<Vec<String>> {
+        let params = recording.params.to_string().into_bytes();
+        let sandboxes = self.sandboxes(recording);
+        let names = sandboxes.cell_names(&self.component, &params, cells);
+        let names = names.await.map_err(refused)?.value;
+        serde_json::from_slice(&names)
+            .map_err(|error| clean_problem("plugin.output_malformed", error))
+    }
+
     /// The rules that every circuit keeps.
     fn check_circuit(&self, bytes: &[u8]) -> Answer<CheckedCircuit> {
         let limits = circuit_limits(self.k_max);

@@ -33,6 +33,9 @@ macro_rules! export {
             $crate::guest::v0_2::bindings::export!(
                 Component with_types_in $crate::guest::v0_2::bindings
             );
+            $crate::guest::v0_5::bindings::export!(
+                Component with_types_in $crate::guest::v0_5::bindings
+            );
         };
     };
     ($plugin:ty) => {
@@ -41,6 +44,9 @@ macro_rules! export {
     $crate::export!(@heap);
             type Component = $crate::guest::Component<$plugin>;
     $crate::guest::bindings::export!(Component with_types_in $crate::guest::bindings);
+            $crate::guest::v0_5::bindings::export!(
+                Component with_types_in $crate::guest::v0_5::bindings
+            );
         };
     };
 }

@@ -15,6 +15,7 @@ use crate::{AnyPlugin, Description, Plugin, Problem};
 mod convert;
 pub mod v0_2;
 mod v0_3;
+pub mod v0_5;
 
 /// What `wit-bindgen` makes of the contract.
 #[allow(

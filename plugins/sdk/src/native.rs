@@ -200,6 +200,22 @@ pub fn annotate<P: AnyPlugin>(params_json: &str) -> Result<ir::Annotations, Erro
     Ok(record::annotations_over(&P::Plugin::shape(&params))?)
 }
 
+/// The author's name for each pair of advice column and row, or an empty one. The circuit is laid out without a
+/// witness, so no name contains private data.
+///
+/// # Errors
+/// As [`circuit`].
+pub fn cell_names<P: AnyPlugin>(
+    params_json: &str,
+    cells: &[(u32, u32)],
+) -> Result<Vec<String>, Error> {
+    let names = record::advice_names(&P::Plugin::shape(&params::<P>(params_json)?), cells)?;
+    Ok(names
+        .into_iter()
+        .map(|name| name.unwrap_or_default().cell)
+        .collect())
+}
+
 /// Records the witness for one input.
 ///
 /// # Errors

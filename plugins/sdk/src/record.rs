@@ -29,7 +29,7 @@ use assignment::Listening;
 pub use debug::ParseError;
 use handles::Handles;
 use layout::Layout;
-use naming::Naming;
+pub(crate) use naming::{advice_name, advice_names};
 #[doc(hidden)]
 pub use witness::Appender;
 use witness::Witness;
@@ -267,27 +267,6 @@ pub fn annotations_over<F: CircuitField, C: Circuit<F>>(
     )
     .map_err(RecordError::Synthesis)?;
     Ok(recorder.finish())
-}
-
-/// What the author calls an advice cell, with its region; nothing if the circuit has no such cell.
-pub(crate) fn advice_name<F: CircuitField, C: Circuit<F>>(
-    circuit: &C,
-    column: u32,
-    row: u64,
-) -> Option<String> {
-    let mut cs = ConstraintSystem::default();
-    let config = configure(circuit, &mut cs);
-    let handles = Handles::new(&debug::parse_without_gates(&cs).ok()?);
-    let mut recorder = Naming::new(&handles, (column, row));
-    let laid_out = C::FloorPlanner::synthesize(
-        &mut Listening(&mut recorder),
-        circuit,
-        config,
-        handles.constants(),
-    );
-    // An error is how the recorder ends what need not go on.
-    drop(laid_out);
-    recorder.finish()
 }
 
 /// A circuit's configuration and as much of its shape as laying out a witness takes.

@@ -203,6 +203,7 @@ fn parameters_are_checked_before_anything_else() {
             native::circuit::<Copies>(params).unwrap_err(),
             native::witness::<Copies>(params, "not even JSON").unwrap_err(),
             native::annotate::<Copies>(params).unwrap_err(),
+            native::cell_names::<Copies>(params, &[]).unwrap_err(),
         ] {
             match error {
                 Error::Params(problem) => assert_eq!(problem.path, path, "{problem}"),
@@ -298,6 +299,13 @@ fn an_advice_cell_without_a_value_is_named_as_its_author_does() {
         error.to_string(),
         "the advice cell at column 0, row 0 (`x` of region `inner/multiply and divide`) has no value"
     );
+}
+
+#[test]
+fn cells_are_named_in_the_order_asked_and_unassigned_ones_have_empty_names() {
+    let cells = [(1, 2), (0, 0), (1, 1), (u32::MAX, u32::MAX), (0, 0)];
+    let names = native::cell_names::<Wrong>(PARAMS, &cells).unwrap();
+    assert_eq!(names, ["x / y", "x", "", "", "x"]);
 }
 
 #[test]

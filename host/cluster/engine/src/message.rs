@@ -16,6 +16,9 @@ use crate::lent::{SharedFile, SharedMemorySlices};
 use crate::limits::TIMEOUT_WORK;
 use crate::problem::Problem;
 
+/// Pairs of advice column and row.
+type Cells = Vec<(u32, u32)>;
+
 /// A request to a child process.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -36,6 +39,8 @@ pub(crate) enum Request {
     CircuitAgain { component: Key },
     /// Sandbox child: the regions' names. Blobs: parameters. Reply: [`Reply::Made`].
     Annotate { component: Key },
+    /// Sandbox child: the names of advice cells, as JSON. Blobs: parameters. Reply: [`Reply::Made`].
+    CellNames { component: Key, cells: Cells },
     /// Sandbox process: returns the named regions of a circuit. Blobs: parameters. Reply:
     /// [`Reply::Made`].
     Regions { component: Key },

@@ -257,6 +257,24 @@ impl Sandboxes {
             .await
     }
 
+    /// The author's name for each pair of advice column and row, as a JSON array.
+    ///
+    /// # Errors
+    /// [`Error::Refused`], and the errors of a child process.
+    pub async fn cell_names(
+        &self,
+        component: &Digest,
+        params: &[u8],
+        cells: &[(u32, u32)],
+    ) -> Result<Timed<Vec<u8>>, Error> {
+        let request = Request::CellNames {
+            component: Key(*component.as_bytes()),
+            cells: cells.to_vec(),
+        };
+        self.make(component, &request, &[params], "naming the cells")
+            .await
+    }
+
     /// The encoded witness for an input, not checked yet.
     ///
     /// # Errors

@@ -17,7 +17,7 @@ struct Version {
     exports: &'static str,
 }
 
-/// Every version, the oldest first.
+/// The versions of which a plugin implements one, the oldest first.
 const VERSIONS: [Version; 4] = [
     Version {
         contract: include_str!("../../../../wit/circuit.wit"),
@@ -41,13 +41,20 @@ const VERSIONS: [Version; 4] = [
     },
 ];
 
+/// The version that a plugin may implement beside any other.
+const NAMES: Version = Version {
+    contract: include_str!("../../../../wit/0.5.0/circuit.wit"),
+    world: "named-cells",
+    exports: "aureole:circuit/names@0.5.",
+};
+
 /// Appends the section that names a module's world, if it is missing.
 pub(crate) fn name_world(module: &mut Vec<u8>) -> Result<(), Cause> {
     if names_world(module) {
         return Ok(());
     }
     // A module that exports nothing of any is refused later, with what the first version asks for.
-    let version = version(module)?.unwrap_or(0);
+    let version = newest(module, &VERSIONS)?.unwrap_or(0);
     let mut resolve = Resolve::default();
     let mut package = None;
     for earlier in &VERSIONS[..=version] {
@@ -55,11 +62,16 @@ pub(crate) fn name_world(module: &mut Vec<u8>) -> Result<(), Cause> {
     }
     let world = resolve.select_world(package.as_slice(), Some(VERSIONS[version].world))?;
     embed_component_metadata(module, &resolve, world, StringEncoding::UTF8)?;
+    if newest(module, &[NAMES])?.is_some() {
+        let package = resolve.push_str("circuit.wit", NAMES.contract)?;
+        let world = resolve.select_world(&[package], Some(NAMES.world))?;
+        embed_component_metadata(module, &resolve, world, StringEncoding::UTF8)?;
+    }
     Ok(())
 }
 
-/// Which version a module was written for, by the names of its exports.
-fn version(module: &[u8]) -> Result<Option<usize>, Cause> {
+/// Which of these versions a module was written for, by the names of its exports.
+fn newest(module: &[u8], versions: &[Version]) -> Result<Option<usize>, Cause> {
     let mut newest = None;
     for payload in Parser::new(0).parse_all(module) {
         let Payload::ExportSection(exports) = payload? else {
@@ -67,7 +79,7 @@ fn version(module: &[u8]) -> Result<Option<usize>, Cause> {
         };
         for export in exports {
             let name = export?.name;
-            let found = VERSIONS
+            let found = versions
                 .iter()
                 .position(|version| name.starts_with(version.exports));
             newest = newest.max(found);

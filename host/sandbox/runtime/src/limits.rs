@@ -52,6 +52,9 @@ pub(crate) const NAME_BYTES: usize = 63;
 /// Longest version: `18446744073709551615` thrice is not a version anyone publishes.
 pub(crate) const VERSION_BYTES: usize = 64;
 
+/// A cell's name shares a line of a report with its place.
+pub(crate) const CELL_NAME_BYTES: usize = 128;
+
 /// One sentence.
 pub(crate) const SUMMARY_BYTES: usize = 512;
 

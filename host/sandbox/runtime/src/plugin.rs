@@ -1,4 +1,4 @@
-//! A loaded plugin and its four calls, each on an instance of its own.
+//! A loaded plugin and its calls, each on an instance of its own.
 
 pub(crate) mod bindings;
 mod classify;
@@ -6,6 +6,7 @@ mod contract;
 mod encoded;
 mod handover;
 mod host;
+mod names;
 mod pieces;
 mod prefault;
 

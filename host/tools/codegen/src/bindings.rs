@@ -25,7 +25,7 @@ struct World {
     shared: &'static [&'static str],
 }
 
-const WORLDS: [World; 2] = [
+const WORLDS: [World; 3] = [
     World {
         name: "aureole:circuit/circuit-plugin@0.1.0",
         packages: &["wit"],
@@ -37,6 +37,12 @@ const WORLDS: [World; 2] = [
         packages: &["wit/0.2.0", "wit/0.3.0"],
         module: "aureole_sdk::guest::v0_2::bindings",
         shared: &["log", "types"],
+    },
+    World {
+        name: "aureole:circuit/named-cells@0.5.0",
+        packages: &["wit/0.5.0"],
+        module: "aureole_sdk::guest::v0_5::bindings",
+        shared: &["types"],
     },
 ];
 

@@ -1,42 +1,73 @@
-//! Records the author's name for one advice cell. It runs when that cell has no value, and on a
-//! circuit without a witness, so a name never contains witness data.
+//! Records the author's names for advice cells. It runs on a circuit without a witness, so a name
+//! never contains witness data.
+
+use std::collections::BTreeMap;
 
 use ff::Field;
 use halo2_proofs::{
     circuit::Value,
-    plonk::{Advice, Assigned, Column, Error},
+    plonk::{Advice, Assigned, Circuit, Column, ConstraintSystem, Error, FloorPlanner},
 };
 
-use super::Handles;
-use super::assignment::Recorder;
+use super::assignment::{Listening, Recorder};
+use super::{CircuitField, Handles, RecordError, configure, debug};
 
-pub(super) struct Naming<'a> {
+/// The names of a cell's last assignment, whose value the cell keeps.
+#[derive(Clone, Default)]
+pub(crate) struct Name {
+    pub(crate) cell: String,
+    region: String,
+}
+
+struct Naming<'a> {
     handles: &'a Handles,
-    /// Column and row of the cell.
-    cell: (u32, u64),
+    /// The wanted cells, by column and row.
+    cells: BTreeMap<(usize, usize), Option<Name>>,
     namespaces: Vec<String>,
     region: String,
-    found: Option<String>,
+}
+
+/// The name for each pair of column and row; nothing for a cell that the circuit does not assign.
+pub(crate) fn advice_names<F: CircuitField, C: Circuit<F>>(
+    circuit: &C,
+    cells: &[(u32, u32)],
+) -> Result<Vec<Option<Name>>, RecordError> {
+    let mut cs = ConstraintSystem::default();
+    let config = configure(circuit, &mut cs);
+    let handles = Handles::new(&debug::parse_without_gates(&cs)?);
+    let cells = cells
+        .iter()
+        .map(|&(column, row)| (column as usize, row as usize));
+    let mut recorder = Naming {
+        handles: &handles,
+        cells: BTreeMap::new(),
+        namespaces: Vec::new(),
+        region: String::new(),
+    };
+    // `collect` would add the code of a sort to every plugin.
+    recorder
+        .cells
+        .extend(cells.clone().map(|cell| (cell, None)));
+    let constants = handles.constants();
+    C::FloorPlanner::synthesize(&mut Listening(&mut recorder), circuit, config, constants)
+        .map_err(RecordError::Synthesis)?;
+    Ok(cells
+        .map(|cell| recorder.cells.get(&cell)?.clone())
+        .collect())
+}
+
+/// What the author calls an advice cell, with its region; nothing if the circuit has no such cell.
+pub(crate) fn advice_name<F: CircuitField, C: Circuit<F>>(
+    circuit: &C,
+    column: u32,
+    row: u64,
+) -> Option<String> {
+    let cells = [(column, u32::try_from(row).ok()?)];
+    let Name { cell, region } = advice_names(circuit, &cells).ok()?.pop()??;
+    Some(format!("`{cell}` of region `{region}`"))
 }
 
 // === impl Naming ===
-
-impl<'a> Naming<'a> {
-    pub(super) fn new(handles: &'a Handles, cell: (u32, u64)) -> Self {
-        Self {
-            handles,
-            cell,
-            namespaces: Vec::new(),
-            region: String::new(),
-            found: None,
-        }
-    }
-
-    /// The cell in its region, if it was met.
-    pub(super) fn finish(self) -> Option<String> {
-        self.found
-    }
-}
 
 impl<F: Field> Recorder<F> for Naming<'_> {
     fn enter_region(&mut self, name: impl FnOnce() -> String) {
@@ -54,11 +85,13 @@ impl<F: Field> Recorder<F> for Naming<'_> {
     }
 
     fn advice_name(&mut self, column: Column<Advice>, row: usize, name: impl FnOnce() -> String) {
-        let here = self.handles.advice(column).is_ok_and(|index| {
-            u32::try_from(index).is_ok_and(|index| (index, row as u64) == self.cell)
-        });
-        if here {
-            self.found = Some(format!("`{}` of region `{}`", name(), self.region));
+        if let Ok(column) = self.handles.advice(column)
+            && let Some(wanted) = self.cells.get_mut(&(column, row))
+        {
+            *wanted = Some(Name {
+                cell: name(),
+                region: self.region.clone(),
+            });
         }
     }
 
@@ -68,10 +101,6 @@ impl<F: Field> Recorder<F> for Naming<'_> {
         _: usize,
         _: impl FnOnce() -> Value<Assigned<F>>,
     ) -> Result<(), Error> {
-        // Once the cell is met, the rest need not be laid out.
-        match self.found {
-            Some(_) => Err(Error::Synthesis),
-            None => Ok(()),
-        }
+        Ok(())
     }
 }

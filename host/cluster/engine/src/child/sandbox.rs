@@ -152,6 +152,7 @@ impl Plugins {
                     .map_err(|e| failure(&e))?;
                 Ok(made(&call, call.value.encode(), Privacy::Public))
             }
+            Request::CellNames { component, cells } => self.cell_names(*component, cells, blobs),
             Request::Regions { component } => {
                 let [params] = take(blobs)?;
                 let plugin = self.plugin(*component)?;
@@ -211,6 +212,20 @@ impl Plugins {
             }
             _ => Ok(foreign()),
         }
+    }
+
+    fn cell_names(
+        &mut self,
+        component: Key,
+        cells: &[(u32, u32)],
+        blobs: Blobs,
+    ) -> Result<(Reply, Blobs), Reply> {
+        let [params] = take(blobs)?;
+        let plugin = self.plugin(component)?;
+        let call = plugin.cell_names(text(&params, "params")?, cells);
+        let call = call.map_err(|error| failure(&error))?;
+        let names = serde_json::to_vec(&call.value).unwrap_or_default();
+        Ok(made(&call, names, Privacy::Public))
     }
 
     fn second_phase(

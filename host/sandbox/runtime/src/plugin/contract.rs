@@ -2,7 +2,7 @@
 
 use wasmtime::{
     Result, Store,
-    component::{Instance, InstancePre},
+    component::{ComponentNamedList, Instance, InstancePre, Lift, Lower},
 };
 
 use super::{
@@ -22,6 +22,21 @@ pub(super) enum Exports {
 pub(super) enum Functions {
     V0_1(CircuitPlugin),
     V0_2(v0_2::CircuitComponent, Option<InPieces>),
+}
+
+/// Calls a function of an optional interface. `None` if the plugin has no function of this name and type.
+pub(super) fn optional<R: Lift>(
+    instance: &Instance,
+    store: &mut Store<Host>,
+    (interface, name): (&str, &str),
+    arguments: impl ComponentNamedList + Lower,
+) -> Result<Option<R>> {
+    let function = instance
+        .get_export_index(&mut *store, None, interface)
+        .and_then(|interface| instance.get_export_index(&mut *store, Some(&interface), name))
+        .and_then(|index| instance.get_typed_func(&mut *store, index).ok());
+    let answer = function.map(|function| function.call(store, arguments));
+    Ok(answer.transpose()?.map(|(answer,)| answer))
 }
 
 // === impl Exports ===

@@ -3,7 +3,7 @@
 use aureole_ir as ir;
 use wasmtime::{Store, component::Instance};
 
-use super::{Host, bindings::PluginError, handover::Copied};
+use super::{Host, bindings::PluginError, contract::optional, handover::Copied};
 use crate::{
     answer::{self, said},
     error::Error,
@@ -19,12 +19,7 @@ pub(super) fn call(
     store: &mut Store<Host>,
     params: &str,
 ) -> wasmtime::Result<Answer> {
-    let function = instance
-        .get_export_index(&mut *store, None, INTERFACE)
-        .and_then(|interface| instance.get_export_index(&mut *store, Some(&interface), "circuit"))
-        .and_then(|index| instance.get_typed_func(&mut *store, index).ok());
-    let answer = function.map(|function| function.call(store, (params,)));
-    Ok(answer.transpose()?.map(|(answer,)| answer))
+    optional(instance, store, (INTERFACE, "circuit"), (params,))
 }
 
 pub(super) fn circuit(answer: Answer) -> Result<ir::Circuit, Error> {

@@ -130,6 +130,10 @@ fn one_crate_gives_a_component_for_each_field() {
     let input = r#"{"byte":200,"blinding":7}"#;
     is_faithful_in::<Both>("fixtures/", "{}", input, &[]);
     is_faithful_in::<Over<Both, Fr>>("fixtures/", "{}", input, &[]);
+    let names = native::cell_names::<Both>("{}", &[(0, 0)]).unwrap();
+    assert_ne!(names, [""]);
+    let over_bn254 = load("fixtures/both-evm").cell_names("{}", &[(0, 0)]);
+    assert_eq!(over_bn254.unwrap().value, names);
 }
 
 #[test]

@@ -16,6 +16,7 @@ mod first_party;
 mod fixture;
 mod hostile;
 mod lowering;
+mod names;
 mod pieces;
 mod raising;
 mod scan;
