@@ -8,7 +8,7 @@
 //! Circuits are over [`Fp`], or over [`bn254::Fr`] for proofs that Ethereum checks.
 //!
 //! # Examples
-//! [`Plugin`] has a whole plugin with its tests. An input takes field elements with [`field_element`], and
+//! [`Plugin`] has a whole plugin with its tests. An input takes field elements as [`Element`], and
 //! numbers of up to 128 bits as [`Decimal`]:
 //!
 //! ```
@@ -23,6 +23,7 @@
 pub mod bn254;
 mod decimal;
 mod describe;
+mod element;
 mod export;
 mod field;
 #[cfg(target_arch = "wasm32")]
@@ -49,6 +50,7 @@ pub use aureole_ir::PublicInput;
 pub use aureole_ir::Transcript;
 pub use decimal::Decimal;
 pub use describe::{Description, Reading};
+pub use element::Element;
 pub use ff;
 pub use field::{CircuitField, field_element};
 pub use halo2_proofs;

@@ -24,7 +24,7 @@ use crate::{CircuitField, Reading};
 /// use aureole_sdk::halo2_proofs::circuit::{Layouter, SimpleFloorPlanner, Value};
 /// use aureole_sdk::halo2_proofs::plonk::{Advice, Circuit, Column, ConstraintSystem, Error, Selector};
 /// use aureole_sdk::halo2_proofs::poly::Rotation;
-/// use aureole_sdk::{Fp, Plugin, Problem, PublicInput, field_element, native};
+/// use aureole_sdk::{Element, Fp, Plugin, Problem, PublicInput, native};
 ///
 /// #[derive(Default)]
 /// struct Square(Value<Fp>);
@@ -62,7 +62,7 @@ use crate::{CircuitField, Reading};
 /// #[derive(serde::Deserialize, schemars::JsonSchema)]
 /// #[serde(deny_unknown_fields)]
 /// struct Input {
-///     root: String,
+///     root: Element<Fp>,
 /// }
 ///
 /// impl Plugin for Square {
@@ -83,7 +83,7 @@ use crate::{CircuitField, Reading};
 ///     }
 ///
 ///     fn assign(_: &Params, input: Input) -> Result<(Self, Vec<Fp>), Problem> {
-///         let root: Fp = field_element("/root", &input.root)?;
+///         let root = input.root.get();
 ///         Ok((Self(Value::known(root)), vec![root * root]))
 ///     }
 /// }
