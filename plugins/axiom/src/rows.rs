@@ -37,6 +37,9 @@ type Source<'a> = &'a mut dyn FnMut() -> Option<axiom::Assigned<AxiomFr>>;
 #[cfg(not(feature = "pse"))]
 type Source<'a> = Given<'a>;
 
+/// Gives a cell's name. Only PSE's fork has one.
+type Name<'a> = &'a mut dyn FnMut() -> String;
+
 /// What the fork's `copy` returns.
 #[cfg(feature = "pse")]
 type Copied = std::result::Result<(), ForkError>;
@@ -68,7 +71,13 @@ pub(crate) trait Rows {
     fn pop_namespace(&mut self, gadget: Option<String>);
     fn selector(&mut self, selector: &Selector, row: usize) -> Result;
     fn instance(&self, column: Column<Instance>, row: usize) -> Result<Value<Fr>>;
-    fn advice(&mut self, column: Column<Advice>, row: usize, value: Source<'_>) -> Result;
+    fn advice(
+        &mut self,
+        name: Name<'_>,
+        column: Column<Advice>,
+        row: usize,
+        value: Source<'_>,
+    ) -> Result;
     fn fixed(&mut self, column: Column<Fixed>, row: usize, value: Source<'_>) -> Result;
     fn copy(&mut self, left: (Column<Any>, usize), right: (Column<Any>, usize)) -> Result;
     fn fill(&mut self, column: Column<Fixed>, row: usize, value: Given<'_>) -> Result;
@@ -191,9 +200,15 @@ impl<F: Field, CS: Assignment<F>> Rows for Writer<'_, F, CS> {
         known.ok_or(Error::Synthesis)
     }
 
-    fn advice(&mut self, column: Column<Advice>, row: usize, value: Source<'_>) -> Result {
+    fn advice(
+        &mut self,
+        name: Name<'_>,
+        column: Column<Advice>,
+        row: usize,
+        value: Source<'_>,
+    ) -> Result {
         self.to
-            .assign_advice(|| "", column, row, || evaluated::<F>(value))
+            .assign_advice(name, column, row, || evaluated::<F>(value))
     }
 
     fn fixed(&mut self, column: Column<Fixed>, row: usize, value: Source<'_>) -> Result {
@@ -288,7 +303,7 @@ impl<'a> Forward<'a> {
     #[inline(never)]
     fn advice(&mut self, column: usize, row: usize, value: Given<'_>) {
         let written = match self.columns.advice.get(column) {
-            Some(column) => self.rows.advice(*column, row, value),
+            Some(column) => self.rows.advice(&mut String::new, *column, row, value),
             None => Err(Error::BoundsFailure),
         };
         self.note(written);
@@ -382,7 +397,7 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
     #[cfg(feature = "pse")]
     fn assign_advice<V, VR, A, AR>(
         &mut self,
-        _: A,
+        name: A,
         column: axiom::Column<axiom::Advice>,
         row: usize,
         to: V,
@@ -390,6 +405,8 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
     where
         V: FnOnce() -> AxiomValue<VR>,
         VR: Into<axiom::Assigned<AxiomFr>>,
+        A: FnOnce() -> AR,
+        AR: Into<String>,
     {
         let value = std::cell::LazyCell::new(|| known(to()).map(Into::into));
         if let Some(direct) = &mut self.direct
@@ -399,7 +416,10 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
         }
         let column = self.columns.advice.get(column.index());
         let column = column.ok_or(ForkError::BoundsFailure)?;
-        let written = self.rows.advice(*column, row, &mut || *value);
+        let name = std::cell::LazyCell::new(|| name().into());
+        let written = self
+            .rows
+            .advice(&mut || String::clone(&name), *column, row, &mut || *value);
         self.note(written);
         Ok(())
     }

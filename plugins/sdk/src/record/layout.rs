@@ -93,7 +93,7 @@ impl<'a> Layout<'a> {
     ) -> Result<ir::FieldElement, Error> {
         let known = known(value);
         if known.is_none() {
-            self.unknown = Some((column, row.into()));
+            self.unknown.get_or_insert((column, row.into()));
         }
         known.as_ref().map(element).ok_or(Error::Synthesis)
     }

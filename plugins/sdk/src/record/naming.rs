@@ -64,7 +64,10 @@ pub(crate) fn advice_name<F: CircuitField, C: Circuit<F>>(
 ) -> Option<String> {
     let cells = [(column, u32::try_from(row).ok()?)];
     let Name { cell, region } = advice_names(circuit, &cells).ok()?.pop()??;
-    Some(format!("`{cell}` of region `{region}`"))
+    Some(match &*cell {
+        "" => format!("in region `{region}`"),
+        _ => format!("`{cell}` of region `{region}`"),
+    })
 }
 
 // === impl Naming ===

@@ -213,7 +213,9 @@ impl<F: CircuitField> Recorder<F> for Witness<'_, F> {
             return Ok(());
         }
         let Some(value) = known(value()) else {
-            self.unknown = Some((u32::try_from(index).unwrap_or(u32::MAX), row as u64));
+            // A wrapped circuit goes on after an error, and later cells inherit this one.
+            let column = u32::try_from(index).unwrap_or(u32::MAX);
+            self.unknown.get_or_insert((column, row as u64));
             return Err(Error::Synthesis);
         };
         let mut advice = self.advice.borrow_mut();
