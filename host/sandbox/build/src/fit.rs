@@ -12,12 +12,24 @@ use cargo_metadata::Metadata;
 use crate::cargo::metadata;
 use crate::error::Error;
 use crate::files::{self, Saved, failed, update};
-use crate::fork::{self, Halo2, series};
+use crate::fork::{self, Family, Halo2, series};
 use crate::graph::dependencies;
 use crate::workspace::{Locked, Package, Workspace};
 
 /// Stands between a new line and the one that it replaces.
 const REPLACES: &str = " # replaces: ";
+
+/// The wrapper's line for native builds, and its form for PSE's fork, which has no such feature.
+const WRAPPED_THREADS: [&str; 2] = [
+    "halo2-wrapped = { workspace = true, features = [\"multicore\"] }",
+    "halo2-wrapped = { workspace = true, features = [] }",
+];
+
+/// The heading of the wrapper's dependencies for native builds, and one under which cargo ignores them.
+const NATIVE_TABLE: [&str; 2] = [
+    "[target.'cfg(not(target_arch = \"wasm32\"))'.dependencies]",
+    "[package.metadata.left-out]",
+];
 
 impl Workspace {
     /// The halo2 that a plugin's circuit is written for, if the plugin depends on one beside the SDK.
@@ -73,6 +85,8 @@ impl Workspace {
         };
         let replacements = halo2.as_ref().map_or(&[][..], |halo2| &halo2.replacements);
         update(&path, &fitted(&manifest, replacements))?;
+        let is_pse = halo2.as_ref().is_some_and(|it| it.family == Family::Pse);
+        switch_wrapper(sdk, WRAPPED_THREADS, is_pse)?;
         Ok(halo2)
     }
 }
@@ -105,6 +119,7 @@ fn fitted(manifest: &str, replacements: &[(&str, String)]) -> String {
 
 /// Earlier SDKs ran wit-bindgen's macro, and `--locked` also forbids cargo to remove packages from a lock file. So the
 /// SDK in the folder `sdk` asks for the macro in a locked build of a workspace, at `root`, that still lists it.
+/// Likewise the wrapper does without its native dependencies, if the lock file is older than those.
 pub(crate) fn follow_earlier_lock(sdk: &Path, root: &Path, locked: Locked) -> Result<(), Error> {
     const MACRO: &str = "name = \"wit-bindgen-rust-macro\" version = \"0.61.";
     const WITHOUT: &str = "[\"realloc\"]";
@@ -114,9 +129,25 @@ pub(crate) fn follow_earlier_lock(sdk: &Path, root: &Path, locked: Locked) -> Re
         return Ok(());
     };
     let lock = files::read(&root.join("Cargo.lock"))?.unwrap_or_default();
+    // It then lists only the halo2 that it wraps.
+    let is_older = lock
+        .split("[[package]]")
+        .any(|it| it.contains("name = \"aureole-axiom\"") && it.matches("\"halo2").count() == 1);
+    switch_wrapper(sdk, NATIVE_TABLE, locked == Locked::Yes && is_older)?;
     match locked == Locked::Yes && Vec::from_iter(lock.lines()).join(" ").contains(MACRO) {
         true => update(&path, &manifest.replace(WITHOUT, WITH)),
         false => update(&path, &manifest.replace(WITH, WITHOUT)),
+    }
+}
+
+/// Gives the manifest of `aureole-axiom` its own text, or the other one.
+fn switch_wrapper(sdk: &Path, [own, other]: [&str; 2], to_other: bool) -> Result<(), Error> {
+    let folder = sdk.join("plugins/axiom");
+    let (from, to) = if to_other { (own, other) } else { (other, own) };
+    match files::read(&folder.join("Cargo.toml"))? {
+        Some(text) if text.contains(from) => write_manifest(&folder, &text.replace(from, to))
+            .map_err(|error| failed(&folder, "written", error)),
+        _ => Ok(()),
     }
 }
 
@@ -173,25 +204,38 @@ fn name_workspace(crates: &Path) -> io::Result<()> {
         else {
             continue;
         };
-        // The crate of a checkout must not change, so links to its parts take the place of the link to it.
-        if let Ok(linked) = fs::read_link(&folder) {
-            fs::remove_file(&folder)?;
-            fs::create_dir(&folder)?;
-            for part in fs::read_dir(crates.join(linked))? {
-                let part = part?;
-                if part.file_name() != "Cargo.toml" {
-                    symlink(part.path(), folder.join(part.file_name()))?;
-                }
-            }
-        }
-        fs::write(&path, manifest.replacen("[package]\n", NAMED, 1))?;
+        write_manifest(&folder, &manifest.replacen("[package]\n", NAMED, 1))?;
     }
     Ok(())
 }
 
+/// The crate of a checkout must not change, so links to its parts take the place of a link to it.
+fn write_manifest(folder: &Path, text: &str) -> io::Result<()> {
+    if folder.is_symlink() {
+        let linked = folder.canonicalize()?;
+        fs::remove_file(folder)?;
+        fs::create_dir(folder)?;
+        for part in fs::read_dir(linked)? {
+            let part = part?;
+            if part.file_name() != "Cargo.toml" {
+                symlink(part.path(), folder.join(part.file_name()))?;
+            }
+        }
+    }
+    fs::write(folder.join("Cargo.toml"), text)
+}
+
 #[cfg(test)]
 mod tests {
-    use super::fitted;
+    use super::{NATIVE_TABLE, WRAPPED_THREADS, fitted};
+
+    #[test]
+    fn the_wrappers_real_manifest_has_each_text_that_is_switched() {
+        let manifest = include_str!("../../../../plugins/axiom/Cargo.toml");
+        for texts in [NATIVE_TABLE, WRAPPED_THREADS] {
+            assert_eq!(texts.map(|it| manifest.matches(it).count()), [1, 0]);
+        }
+    }
 
     #[test]
     fn each_dependency_of_the_real_manifest_is_replaced_once_and_comes_back() {

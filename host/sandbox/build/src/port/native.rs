@@ -274,7 +274,7 @@ fn verifying_halo2(
 }
 
 /// The SDK's own `halo2_proofs` with `multicore`, if a fork has turned on the threads of maybe-rayon. It shares that
-/// crate, and then does not compile without the feature.
+/// crate, and then does not compile without the feature. The wrapper of an earlier SDK does not ask for it.
 fn with_threads(graph: &Metadata) -> Option<(&'static str, String)> {
     let node = |name: &str| graph::nodes(graph).find(|it| graph[&it.id].name.as_str() == name);
     node("maybe-rayon")?
