@@ -85,7 +85,8 @@ impl Findings {
             .workspace
             .graph
             .resolution(patched.package, "features");
-        let faults = edits.faults(&origin.version, |name| features.iter().any(|it| it == name));
+        let has_feature = |name: &str| features.iter().any(|it| it == name);
+        let faults = aureole_releases::unsound::faults(&origin.name, &origin.version, has_feature);
         let is_tested = edits.is_tested(&origin.version);
         let is = if is_tested { "is" } else { "may still be" };
         let mut faults = Vec::from_iter(

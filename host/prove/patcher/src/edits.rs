@@ -5,7 +5,6 @@
 //! - `replaces` lists the files and folders whose work our code does instead. A fork may have changed the protocol
 //!   there, so each file must be that of a release. `edits/released.txt` has their digests.
 //! - `empties` lists the fields of upstream's proving key that stay empty when our key does their work.
-//! - An `[[unsound]]` has the `versions` with a known `fault`, which may need a `feature`.
 //! - `[dependencies]` has the crates that the hooks need besides ours and upstream's own.
 //! - [`aureole_releases::edits`] describes an `[[edit]]`.
 
@@ -107,20 +106,6 @@ impl Edits {
                 && fields.iter().any(|it| text.matches(it).count() > declared)
         });
         reader.map(|(name, _)| &name[..])
-    }
-
-    /// The known faults of soundness in a release with these features.
-    pub(crate) fn faults(&self, version: &str, has_feature: impl Fn(&str) -> bool) -> Vec<&str> {
-        let version = self.model(version).unwrap_or(version);
-        let all = self.0.get("unsound").and_then(Item::as_array_of_tables);
-        let found = all.into_iter().flatten().filter(|it| {
-            texts(it.get("versions")).contains(&version)
-                && it
-                    .get("feature")
-                    .and_then(Item::as_str)
-                    .is_none_or(&has_feature)
-        });
-        found.filter_map(|it| it.get("fault")?.as_str()).collect()
     }
 
     pub(crate) fn apply(

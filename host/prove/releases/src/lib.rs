@@ -5,6 +5,7 @@
 //! digest for each release.
 
 pub mod edits;
+pub mod unsound;
 
 use std::{collections::BTreeMap, fs, io, path::Path};
 
