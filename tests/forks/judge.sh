@@ -48,6 +48,7 @@ END
     theirs() { cargo run --quiet --manifest-path theirs/Cargo.toml "$@"; }
 
     aureole plugin new port --from theirs --sdk "$here/../.."
+    (cd port && env -u RUSTC_BOOTSTRAP cargo test --config=profile.dev.{debug=false,"package.'*'.opt-level=0"})
     echo '{}' >params.json
     if [[ $1 == pse-0.3 || $1 == axiom-*[0-9] ]]; then
         export AUREOLE_PARAMS_DIR=$PWD/params
@@ -61,7 +62,6 @@ END
     rm -r port/.aureole-sdk
     aureole plugin build port --locked --sdk "$here/../.." -o port.wasm
     aureole plugin prove port.wasm --params params.json --input - -o proof <<<'{"secret": "7", "result": "54"}'
-    echo '{"name": "good", "input": {"secret": "7", "result": "54"}, "expect": "proves"}' >port/aureole-tests.json
     aureole plugin test port | tee tested
     if [[ $1 == pse-0.4 ]]; then
         grep -q 'the key was not compared' tested

@@ -36,7 +36,7 @@ fn main() -> ExitCode {
     });
     // Before anything else: the first multiplication in a field would be the end.
     if let Err(error) = aureole_prover::processor() {
-        print::failure(arguments.output, &error.into());
+        print::failure(arguments.output, &error.into(), false);
         return ExitCode::FAILURE;
     }
     // A child process of a node has no runtime, no log and no business with the rest.
@@ -50,10 +50,14 @@ fn main() -> ExitCode {
     #[cfg(feature = "evm")]
     allow_high_degrees();
     let output = arguments.output;
+    let is_plugin = matches!(arguments.command, Command::Plugin(_));
+    let is_circuit = matches!(arguments.command, Command::Circuit(_));
     match run(arguments) {
         Ok(code) => code,
         Err(error) => {
-            print::failure(output, &error);
+            // Callers use `circuit` too, but with a node's plugins.
+            let is_local = !error.is::<aureole_client::Error>();
+            print::failure(output, &error, is_plugin || is_circuit && is_local);
             ExitCode::FAILURE
         }
     }

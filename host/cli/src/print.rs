@@ -5,6 +5,7 @@
 
 mod admin;
 mod advice;
+mod cures;
 
 use std::fmt::Display;
 use std::io::{self, Write as _};
@@ -16,6 +17,7 @@ use serde::Serialize;
 
 pub(crate) use self::admin::{audit, bill, key, me, tenant, usage};
 pub(crate) use self::advice::{with_commands, without_retries};
+pub(crate) use self::cures::cure;
 use crate::arguments::Output;
 use crate::bundle::CALLDATA;
 use crate::order::InputOrder;
@@ -120,7 +122,7 @@ fn out(text: impl Display) -> io::Result<()> {
 }
 
 /// Prints what went wrong, with its causes, to standard error.
-pub(crate) fn failure(output: Output, error: &anyhow::Error) {
+pub(crate) fn failure(output: Output, error: &anyhow::Error, is_for_author: bool) {
     let of_node = error.downcast_ref::<aureole_client::Error>();
     let problem = of_node
         .and_then(aureole_client::Error::problem)
@@ -147,6 +149,8 @@ pub(crate) fn failure(output: Output, error: &anyhow::Error) {
             false if of_node.is_none() => without_retries(code.what_to_do),
             false => code.what_to_do,
         };
+        let cure = cures::own_cure(code.code, problem.detail()).filter(|_| is_for_author);
+        let what_to_do = cure.unwrap_or(what_to_do);
         remark(with_commands(&format!("  what to do: {what_to_do}")));
     }
 }

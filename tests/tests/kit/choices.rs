@@ -111,3 +111,29 @@ fn a_dependency_in_c_is_named_until_its_feature_is_off() -> anyhow::Result<()> {
     assert!(!said.contains("warning"), "{said}");
     Ok(())
 }
+
+#[test]
+fn a_crate_without_a_library_is_told_to_make_one() -> anyhow::Result<()> {
+    let author = team(HALO2)?;
+    run(&author, "team/acme/src", "mv lib.rs main.rs")?;
+    new(&author, "", 1, "has no library")?;
+    author.append(
+        "team/acme/Cargo.toml",
+        "[lib]\npath = 'src/main.rs'\ncrate-type = ['cdylib']",
+    )?;
+    new(&author, "--halo2 halo2_proofs", 1, "has no library").map(drop)
+}
+
+#[test]
+fn features_that_bring_an_unsound_gadget_get_a_warning() -> anyhow::Result<()> {
+    let author =
+        team("halo2_gadgets = '0.5'\n[features]\nsha = ['halo2_gadgets/unstable-sha256-gadget']")?;
+    assert!(!new(&author, "", 0, "it uses")?.contains("unsound"));
+    new(
+        &author,
+        "--features sha",
+        0,
+        "halo2_gadgets 0.5.0 is unsound",
+    )
+    .map(drop)
+}

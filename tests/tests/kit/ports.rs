@@ -82,7 +82,6 @@ pub(crate) fn begin(author: &Author) -> anyhow::Result<String> {
         &sdk,
     ])?;
     assert_eq!(begun.code, Some(0), "{}", begun.stderr);
-    example(author, 7, 54)?;
     Ok(begun.stderr)
 }
 
@@ -90,7 +89,7 @@ pub(crate) fn begin(author: &Author) -> anyhow::Result<String> {
 pub(crate) fn example(author: &Author, secret: u64, result: u64) -> anyhow::Result<()> {
     let input = format!(r#"{{"secret": "{secret}", "result": "{result}"}}"#);
     let example = format!(r#"{{"name": "good", "input": {input}, "expect": "proves"}}"#);
-    author.write("port/aureole-tests.json", &example)
+    author.write("port/examples/proves.json", &format!("[{example}]"))
 }
 
 /// Runs `plugin test`, which must end with this code and say this text. Returns all that it said.

@@ -97,14 +97,14 @@ fn only_a_declared_accumulator_may_depend_on_the_sdks_random_bytes() -> anyhow::
         ),
         ("0, 1)]", "0, 1), PublicInput::new(\"points\", 0, 12)]"),
         (
-            "let result",
-            "aureole_axiom::allow_predictable_randomness();\nlet result",
+            "let circuit",
+            "aureole_axiom::allow_predictable_randomness();\nlet circuit",
         ),
         (
-            "vec![result]",
-            "[result].into_iter().chain(acme::accumulator().into_iter().map(from_axiom)).collect()",
+            "vec![input.result.get()]",
+            "[input.result.get()].into_iter().chain(acme::accumulator().into_iter().map(from_axiom)).collect()",
         ),
-        ("to_axiom}", "to_axiom, from_axiom}"),
+        ("{Axiom,", "{Axiom, from_axiom,"),
         ("compile_error!", "None // "),
     ] {
         author.edit(PLUGIN, from, to)?;

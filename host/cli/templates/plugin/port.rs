@@ -1,6 +1,6 @@
 //! The plugin around a circuit of the crate `__crate__`. Edit the five numbered places.
 
-use aureole_sdk::{Fp, K, Plugin, Problem, PublicInput, field_element};
+use aureole_sdk::{Element, Fp, K, Plugin, Problem, PublicInput};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -16,9 +16,10 @@ pub struct Params {}
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Input {
-    // 2. The values that change from proof to proof.
-    secret: String,
-    result: String,
+    // 2. The values that change from proof to proof. Put good ones into examples/proves.json.
+    // A serde type of your own needs `#[schemars(with = "aureole_sdk::serde_json::Value")]`.
+    secret: Element<Fp>,
+    result: Element<Fp>,
 }
 
 /// The plugin; it has no values, only functions.
@@ -55,10 +56,30 @@ impl Plugin for Port {
 
     // 5. What you give to `create_proof`.
     fn assign(_: &Params, input: Input) -> Result<(Self::Circuit, Vec<Fp>), Problem> {
-        let secret: Fp = field_element("/secret", &input.secret)?;
-        let result = field_element("/result", &input.result)?;
-        Ok((MyCircuit::new(secret), vec![result]))
+        let circuit = MyCircuit::new(input.secret.get());
+        Ok((circuit, vec![input.result.get()]))
     }
 }
 
 aureole_sdk::export!(Port);
+
+#[cfg(test)]
+mod tests {
+    use aureole_sdk::native;
+    use aureole_sdk::serde_json::{Value, from_str};
+
+    type Tested = super::Port;
+
+    #[test]
+    fn the_good_examples_satisfy_the_circuit() {
+        let examples: Vec<Value> = from_str(include_str!("../examples/proves.json")).unwrap();
+        let defaults = native::describe::<Tested>().unwrap().default_params;
+        for example in examples {
+            let params = example.get("params").map(Value::to_string);
+            let params = params.or(defaults.clone()).unwrap();
+            let input = example["input"].to_string();
+            native::check::<Tested>(&params).unwrap();
+            native::mock::<Tested>(&params, &input).unwrap();
+        }
+    }
+}

@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::{Command, ExitStatus, Output, Stdio};
 
 use cargo_metadata::Metadata;
 
@@ -52,6 +52,26 @@ pub(crate) fn shown(command: &mut Command, program: &'static str) -> Result<(), 
     let status = command
         .status()
         .map_err(|source| Error::Start { program, source })?;
+    ended(command, status)
+}
+
+/// Runs a build and shows it to the user. Returns cargo's JSON messages, and whether the build succeeded.
+pub(crate) fn built(cargo: &mut Command) -> Result<(String, Result<(), Error>), Error> {
+    let program = "cargo";
+    cargo.arg("--message-format=json-render-diagnostics");
+    let output = cargo
+        .stdin(Stdio::inherit())
+        .stderr(Stdio::inherit())
+        .output();
+    let Output { status, stdout, .. } =
+        output.map_err(|source| Error::Start { program, source })?;
+    Ok((
+        String::from_utf8_lossy(&stdout).into(),
+        ended(cargo, status),
+    ))
+}
+
+fn ended(command: &Command, status: ExitStatus) -> Result<(), Error> {
     if status.success() {
         return Ok(());
     }

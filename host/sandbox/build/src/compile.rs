@@ -6,7 +6,7 @@ use std::process::Command;
 
 use sha2::{Digest as _, Sha256};
 
-use crate::cargo::{asked, shown, tool};
+use crate::cargo::{built, shown, tool};
 use crate::component::Component;
 use crate::error::Error;
 use crate::flags::{Goal, profile, rustflags};
@@ -71,18 +71,22 @@ impl Workspace {
             unseen += &system::fingerprint(&carried.variables);
         }
         self.part_from_others(&target_dir, &unseen, &bases, locked)?;
-        shown(&mut cargo, "cargo")?;
-        // Run again, cargo only lists what it has built.
-        cargo.arg("--message-format=json");
+        let (messages, ended) = built(&mut cargo)?;
+        if ended.is_err() {
+            let suspects = packages
+                .iter()
+                .filter_map(|it| self.suspects(it, &carried.features, &messages).ok());
+            suspects.flatten().for_each(&mut *warn);
+        }
+        ended?;
         let modules = target_dir.join(self.target()).join("release");
         packages
             .iter()
             .map(|package| {
                 let module = modules.join(format!("{}.wasm", package.library));
                 Component::encode(package, &module, self.has_system, |module| {
-                    let messages = || asked(&mut cargo, "cargo");
                     if let Some(warning) =
-                        self.disconnect_unasked_source(package, goal, module, messages)?
+                        self.disconnect_unasked_source(package, goal, module, &messages)?
                     {
                         warn(warning);
                     }

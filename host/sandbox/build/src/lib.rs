@@ -16,6 +16,7 @@
 //! The sources of a ported crate include the lock file and the settings of its own workspace:
 //! see `Workspace::prepare`.
 
+mod advice;
 mod cargo;
 mod compile;
 mod component;

@@ -41,7 +41,7 @@ use crate::fork::{Halo2, SDK};
 use crate::limits::STACK_MIB_MAX;
 use crate::system::Variables;
 use crate::workspace::{Locked, Package, Workspace};
-use crate::{fit, graph, outside};
+use crate::{advice, fit, graph, outside};
 
 /// What [`Workspace::prepare`] found and did.
 #[derive(Clone, Debug, Default)]
@@ -55,6 +55,8 @@ pub struct Prepared {
     pub features: Vec<String>,
     /// Says so if the circuit's halo2 is not a known release.
     pub warning: Option<String>,
+    /// The warnings of [`Workspace::unsound_gadgets`].
+    pub unsound: Vec<String>,
 }
 
 /// What a build takes from the workspaces of ported crates, beyond the plugin's files.
@@ -68,6 +70,8 @@ pub(crate) struct Carried {
     pub(crate) env: String,
     /// The variables of those tables that the plugin also has while it runs, as under `cargo run`.
     pub(crate) variables: Variables,
+    /// As [`Prepared::features`].
+    pub(crate) features: Vec<String>,
 }
 
 /// A ported crate, and what its workspace compiles.
@@ -150,11 +154,16 @@ impl Workspace {
             let (prepared, tree) =
                 Update::new(self, package, sdk, &crates, &may_differ).run(locked)?;
             carried.profile = profile(&crates, &tree);
+            carried.features.clone_from(&prepared.features);
             self.carried = Some(carried);
             prepared
         };
         if package.halo2.is_some() || !dependencies.is_empty() {
-            self.outside = outside::find(&self.graph(package)?)?;
+            let graph = self.graph(package)?;
+            self.outside = outside::find(&graph)?;
+            prepared.unsound = advice::unsound_gadgets(&graph, package);
+        } else if !crates.is_empty() {
+            prepared.unsound = self.unsound_gadgets(package)?;
         }
         // Plugins without the setting `halo2` can have a patched one too.
         let unfitted = || (!crates.is_empty()).then(|| self.halo2(package).ok()?)?;
@@ -256,6 +265,7 @@ fn flags_and_env(crates: &[Ported], may_differ: &[String]) -> Carried {
     Carried {
         cfgs: BTreeSet::from_iter(cfgs.cloned()).into_iter().collect(),
         profile: Vec::new(),
+        features: Vec::new(),
         env: env.map(ToString::to_string).collect(),
         variables: originals()
             .flat_map(|original| variables(original, may_differ))

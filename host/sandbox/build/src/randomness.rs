@@ -94,13 +94,13 @@ impl Workspace {
     }
 
     /// Makes a module's source of random bytes fail, unless the plugin has asked for it. Then it returns a warning.
-    /// `messages` gives cargo's JSON messages about the build.
+    /// `messages` has cargo's JSON messages about the build.
     pub(crate) fn disconnect_unasked_source(
         &self,
         package: &Package,
         goal: Goal,
         module: &mut Vec<u8>,
-        messages: impl FnOnce() -> Result<String, Error>,
+        messages: &str,
     ) -> Result<Option<String>, Error> {
         let named = self.randomness_from(package)?;
         if !contains(module, SOURCE) || contains(module, SDK_MARK) {
@@ -108,7 +108,7 @@ impl Workspace {
         }
         let named = named.unwrap_or_default().replace('-', "_");
         let (mut unasked, mut has_rlib) = (Vec::new(), false);
-        for message in Message::parse_stream(messages()?.as_bytes()) {
+        for message in Message::parse_stream(messages.as_bytes()) {
             let Ok(Message::CompilerArtifact(artifact)) = message else {
                 continue;
             };

@@ -344,10 +344,8 @@ impl Findings {
                     .as_deref()
                     .map(|path| format!(" at {path}"))
                     .unwrap_or_default();
-                let remedy = aureole_client::codes::find(code)
-                    .map(|known| {
-                        format!("; what to do: {}", print::without_retries(known.what_to_do))
-                    })
+                let remedy = print::cure(code, detail)
+                    .map(|cure| format!("; what to do: {cure}"))
                     .unwrap_or_default();
                 let verdict = match *step {
                     INPUTS => "no input of the plugin can be proved",
@@ -383,12 +381,9 @@ impl Findings {
                 .unwrap_or_default();
             print::line(format_args!("  {word:<8} {step:<12} {code}{detail}"));
         }
-        let codes = self.0.iter().filter_map(|finding| finding.code.as_deref());
-        for known in codes.filter_map(aureole_client::codes::find) {
-            print::line(format_args!(
-                "           what to do: {}",
-                print::without_retries(known.what_to_do)
-            ));
+        let cure = |it: &Finding| print::cure(it.code.as_deref()?, &it.detail);
+        for cure in self.0.iter().filter_map(cure) {
+            print::line(format_args!("           what to do: {cure}"));
         }
     }
 }

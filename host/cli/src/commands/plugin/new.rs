@@ -84,8 +84,8 @@ const FILES: [(&str, &str); 9] = [
 /// What a crate for Ethereum has in place of the same text in [`FILES`]: another field, and other commands.
 const FOR_EVM: [(&str, &str); 12] = [
     (
-        "{Fp, K, Plugin, Problem, PublicInput, Reading}",
-        "{K, Plugin, Problem, PublicInput, Reading, bn254::Fr}",
+        "Fp, K, Plugin, Problem, PublicInput, Reading}",
+        "K, Plugin, Problem, PublicInput, Reading, bn254::Fr}",
     ),
     ("{Fp, ff::", "{bn254::Fr, ff::"),
     ("{Fp, native}", "{Over, bn254::Fr, native}"),
@@ -239,7 +239,10 @@ pub(super) fn run(context: &Context, options: New) -> anyhow::Result<()> {
             if let Some(exclusion) = &exclusion {
                 halo2 = halo2.with_context(|| format!("{name} was not made: {exclusion}"));
             }
-            format!("it uses {}; edit the numbered places in src/lib.rs", halo2?)
+            format!(
+                "it uses {}; edit the numbered places in src/lib.rs, and the input in examples/proves.json",
+                halo2?
+            )
         }
         _ => "the circuit is in src/circuit.rs".to_owned(),
     };

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
-use aureole_build::{Component, Error, Family, Halo2, Locked, Package, Workspace};
+use aureole_build::{Component, Error, Locked, Package, Workspace};
 use aureole_runtime::{Limits, ScanError, scan};
 use clap::Args;
 
@@ -33,6 +33,8 @@ pub(super) struct Built {
     pub(super) path: PathBuf,
     pub(super) workspace: Workspace,
     pub(super) package: Package,
+    /// The warnings of gadgets that are known to be unsound.
+    pub(super) unsound: Vec<String>,
 }
 
 // === impl Source ===
@@ -95,7 +97,7 @@ pub(super) fn build(
     if let Some(warning) = prepared.warning {
         warn(warning);
     }
-    let fitted = prepared.halo2;
+    prepared.unsound.iter().cloned().for_each(warn);
     let build = |it: &Workspace| it.build_and_warn(std::slice::from_ref(package), locked, warn);
     let mut built = build(&workspace);
     if let Ok([component]) = built.as_deref()
@@ -109,24 +111,9 @@ pub(super) fn build(
         built = build(&workspace.clone().optimized_for_size());
     }
     if let Err(Error::Failed { .. }) = built
-        && let Ok(Some(halo2)) = workspace.halo2(package)
-        && let Some(advice) = advice(&halo2, fitted.is_some())
+        && let Ok(Some(advice)) = workspace.advice_on_halo2(package, prepared.halo2.is_some())
     {
-        let Halo2 { through, name, .. } = halo2;
-        print::remark(format_args!("note: `{through}` brings {name}. {advice}"));
-    }
-    if matches!(built, Err(Error::Failed { .. })) && !prepared.features.is_empty() {
-        print::remark(format_args!(
-            "note: the ported crate's workspace turns on {:?}. If one of these features does not compile for \
-             WebAssembly and cannot change the circuit, list it in Cargo.toml, below [package.metadata.aureole], in \
-             `may-differ = []`",
-            prepared.features
-        ));
-    }
-    if let Err(Error::Failed { .. }) = built
-        && let Ok(Some(warning)) = workspace.warning_of_c(package)
-    {
-        warn(warning);
+        print::remark(format_args!("note: {advice}"));
     }
     let built = built?;
     let Ok([component]) = <[Component; 1]>::try_from(built) else {
@@ -150,38 +137,6 @@ pub(super) fn build(
         path,
         workspace,
         package: package.clone(),
-    })
-}
-
-/// What a plugin needs for this halo2. The compiler only says that `Circuit` is not implemented.
-fn advice(halo2: &Halo2, fitted: bool) -> Option<&'static str> {
-    Some(match halo2.family {
-        Family::Zcash if halo2.is_default() => return None,
-        Family::Axiom if halo2.name.contains("@0.4.") => {
-            "It needs the wrapper `aureole_axiom::Axiom` of this release's SDK, and in Cargo.toml\n  \
-             [package.metadata.aureole]\n  halo2 = \"auto\"\n  system = true"
-        }
-        Family::Axiom => {
-            "Its circuits need the wrapper `aureole_axiom::Axiom`, and in Cargo.toml\n  \
-             aureole-axiom = { path = \".aureole-sdk/plugins/axiom\" }\n\
-             Over BN254, implement `Plugin<bn254::Fr>`. Over `pasta::Fp`, add the feature `pasta` to that line"
-        }
-        _ if !fitted => {
-            "To use it, remove the folder .aureole-sdk and add to Cargo.toml\n  \
-             [package.metadata.aureole]\n  halo2 = \"auto\""
-        }
-        Family::Zcash if halo2.needs_circuit_params() => {
-            "Its feature `circuit-params` is on, so aureole-sdk and aureole-audit need their feature of that name \
-             in Cargo.toml"
-        }
-        Family::Zcash => {
-            "The SDK uses it too: import `aureole_sdk::halo2_proofs`, and remove any other halo2 from Cargo.toml. \
-             If a crate requires a newer rustc, raise `channel` in rust-toolchain.toml"
-        }
-        Family::Pse => {
-            "Circuits of PSE's fork need the wrapper `aureole_axiom::Pse`, and in Cargo.toml\n  \
-             aureole-axiom = { path = \".aureole-sdk/plugins/axiom\", features = [\"pse\"] }\n\
-             Over BN254, implement `Plugin<bn254::Fr>`. Over `pasta::Fp`, add the feature `pasta` to that line"
-        }
+        unsound: prepared.unsound,
     })
 }

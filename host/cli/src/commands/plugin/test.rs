@@ -9,6 +9,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use aureole_build::Locked;
+use aureole_client::rest::Failure;
 use aureole_prover::K_MAX;
 use aureole_worker_engine::{Problem, Proved};
 use clap::Args;
@@ -22,7 +23,7 @@ use super::check::{Findings, steps};
 use super::examples::{self, Elements, Example, Expectation};
 use super::source::{self, Built, Source};
 use crate::bundle::named_public_inputs;
-use crate::commands::Context;
+use crate::commands::{Context, unsatisfied};
 use crate::host::{Answer, Host, Recording, Schemas};
 use crate::workbench::Purpose;
 use crate::{print, progress};
@@ -56,6 +57,16 @@ struct Outcome {
     came_out: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     expected: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    what_to_do: Option<&'static str>,
+}
+
+/// The constraints that an example breaks.
+struct Broken {
+    /// The key of its circuit in [`Bench::circuits`].
+    circuit: String,
+    failures: Vec<Failure>,
+    more: u64,
 }
 
 /// A proof's public inputs, for comparing.
@@ -81,6 +92,8 @@ struct Bench {
     schemas: Schemas,
     default_params: Option<Value>,
     circuits: BTreeMap<String, (Recording, Vec<Sample>)>,
+    /// By the position of the example.
+    broken: BTreeMap<usize, Broken>,
 }
 
 /// Runs all examples and prints what became of them.
@@ -111,7 +124,8 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
     spinner.set_message("checking the public inputs");
     let replaceable = rebuilt.as_deref().unwrap_or(bench.host.bytes());
     let streams = Streams::open(replaceable, built.as_ref()).await?;
-    let warnings = bench.check_public_inputs(streams, &mut outcomes).await;
+    let mut warnings = bench.check_public_inputs(streams, &mut outcomes).await;
+    warnings.extend(built.iter().flat_map(|built| built.unsound.clone()));
     spinner.finish_and_clear();
     let key = match &built {
         None => Some(Comparison::skipped(
@@ -126,18 +140,8 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
     let ok = good == outcomes.len();
     let document = json!({"ok": ok, "examples": outcomes, "key": key, "warnings": warnings});
     print::result(context.output, &document, |_| {
-        for Outcome {
-            name,
-            ok,
-            came_out,
-            expected,
-        } in &outcomes
-        {
-            let word = if *ok { "ok" } else { "FAILED" };
-            print::line(format_args!("  {word:<7} {name}: {came_out}"));
-            if let Some(expected) = expected {
-                print::line(format_args!("          expected: {expected}"));
-            }
+        for (position, outcome) in outcomes.iter().enumerate() {
+            bench.print(position, outcome);
         }
         for warning in &warnings {
             print::line(format_args!("warning: {warning}"));
@@ -185,7 +189,25 @@ impl Bench {
             schemas,
             default_params: description.default_params,
             circuits: BTreeMap::new(),
+            broken: BTreeMap::new(),
         })
+    }
+
+    fn print(&self, position: usize, outcome: &Outcome) {
+        let Outcome { name, came_out, .. } = outcome;
+        let word = if outcome.ok { "ok" } else { "FAILED" };
+        print::line(format_args!("  {word:<7} {name}: {came_out}"));
+        if let Some(expected) = &outcome.expected {
+            print::line(format_args!("          expected: {expected}"));
+        }
+        if let Some(cure) = outcome.what_to_do {
+            print::line(format_args!("          what to do: {cure}"));
+        }
+        if let Some(broken) = self.broken.get(&position).filter(|_| !outcome.ok) {
+            let made = self.circuits.get(&broken.circuit);
+            let circuit = made.map(|(made, _)| made.circuit.circuit());
+            unsatisfied::print(&broken.failures, broken.more, circuit);
+        }
     }
 
     /// Fails the examples whose statement depends on predictable randomness, and returns warnings.
@@ -242,7 +264,15 @@ impl Bench {
         let input = self.schemas.check_input(&example.input)?;
         self.host.check_repeatable(made, &input).await?;
         let verified = self.host.prove(made, &input, |_| {}).await?;
-        let verified = verified.map_err(|broken| broken.to_problem())?;
+        let verified = verified.map_err(|found| {
+            let broken = Broken {
+                circuit: key,
+                failures: unsatisfied::failures(&found.0),
+                more: found.0.more,
+            };
+            self.broken.insert(position, broken);
+            found.to_problem()
+        })?;
         let proved = verified.proved;
         let words = format!(
             "proved: witness {} ms, proof {} ms, {} bytes; verified in {} ms",
@@ -267,6 +297,10 @@ impl Bench {
 /// Holds what came out against what was expected.
 fn judge(example: Example, answer: Answer<Proof>) -> Outcome {
     let Example { name, expect, .. } = example;
+    let what_to_do = match (&expect, &answer) {
+        (Expectation::Proves(_), Err(problem)) => print::cure(&problem.code, &problem.detail),
+        _ => None,
+    };
     let (ok, came_out) = match (&expect, answer) {
         (Expectation::Proves(expected), Ok(proof)) => {
             let differing = differing(expected, &proof.public_inputs);
@@ -299,6 +333,7 @@ fn judge(example: Example, answer: Answer<Proof>) -> Outcome {
         ok,
         came_out,
         expected,
+        what_to_do,
     }
 }
 

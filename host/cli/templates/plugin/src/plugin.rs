@@ -3,7 +3,7 @@
 //! Doc comments and attributes of [`Params`] and [`Input`] become the JSON Schemas that callers
 //! read and that the platform checks inputs against before it runs any of this code.
 
-use aureole_sdk::{Fp, K, Plugin, Problem, PublicInput, Reading};
+use aureole_sdk::{Element, Fp, K, Plugin, Problem, PublicInput, Reading};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -27,7 +27,7 @@ pub struct Params {
 #[serde(deny_unknown_fields)]
 pub struct Input {
     /// The private factors, as many as the parameters say, none of them zero.
-    pub factors: Vec<u64>,
+    pub factors: Vec<Element<Fp>>,
 }
 
 impl Plugin for ProductPlugin {
@@ -41,7 +41,7 @@ impl Plugin for ProductPlugin {
     const CLAIM: Option<&'static str> = Some("The prover knows factors of {product}.");
     const READINGS: &'static [(&'static str, Reading)] = &[("product", Reading::Number)];
     // Inputs for the default parameters, which callers can try.
-    const EXAMPLES: &'static [&'static str] = &[r#"{"factors": [3, 5, 7]}"#];
+    const EXAMPLES: &'static [&'static str] = &[r#"{"factors": ["3", "5", "7"]}"#];
 
     type Params = Params;
     type Input = Input;
@@ -83,13 +83,13 @@ impl Plugin for ProductPlugin {
             let message = format!("must have {wanted} numbers");
             return Err(Problem::new("/factors", message));
         }
+        let factors: Vec<Fp> = input.factors.into_iter().map(Element::get).collect();
         // This check only spares callers a useless proof. It is not a constraint: a prover that
         // computes its witness another way skips it. Everything a proof must guarantee belongs in
         // the circuit.
-        if let Some(at) = input.factors.iter().position(|factor| *factor == 0) {
+        if let Some(at) = factors.iter().position(|factor| *factor == Fp::from(0)) {
             return Err(Problem::new(format!("/factors/{at}"), "must not be zero"));
         }
-        let factors: Vec<Fp> = input.factors.into_iter().map(Fp::from).collect();
         let product = factors.iter().product();
         Ok((ProductCircuit::new(&factors), vec![product]))
     }

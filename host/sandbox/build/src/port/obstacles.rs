@@ -1,8 +1,9 @@
 //! Finds out without the compiler what a ported crate uses, and what keeps it from becoming a plugin.
 
+use std::fs;
 use std::path::PathBuf;
 
-use cargo_metadata::{DependencyKind, Metadata};
+use cargo_metadata::{DependencyKind, Metadata, Target};
 
 use super::original::Original;
 use super::tree::Tree;
@@ -17,9 +18,28 @@ const C_TOOLS: [&str; 5] = ["autotools", "cc", "cmake", "pkg-config", "system-de
 /// These packages have such a tool, and need no C for WebAssembly.
 const WITHOUT_C: [&str; 4] = ["backtrace", "blake3", "psm", "stacker"];
 
+/// This package compiles only for Unix and Windows. proptest has it by default.
+const NATIVE_ONLY: &str = "wait-timeout";
+
 const MIDNIGHT: &str = "midnight-proofs";
 
 impl Original {
+    /// Refuses a crate that no other crate can link.
+    ///
+    /// # Errors
+    /// [`Error::NotPortable`].
+    pub fn check_library(&self) -> Result<(), Error> {
+        if !self.package.targets.iter().any(is_library) {
+            let reason = format!(
+                "the crate `{}` has no library that a plugin can use: make the circuit public in its src/lib.rs. If its \
+         Cargo.toml sets `crate-type` below [lib], add \"rlib\" there",
+                self.name
+            );
+            return Err(Error::NotPortable { reason });
+        }
+        Ok(())
+    }
+
     /// Refuses a crate whose own manifest shows that it cannot become a plugin. This downloads nothing.
     ///
     /// # Errors
@@ -61,6 +81,36 @@ impl Workspace {
     /// # Errors
     /// When cargo cannot resolve the dependencies.
     pub fn warning_of_c(&self, package: &Package) -> Result<Option<String>, Error> {
+        Ok(of_c(&self.tree(package)?, package))
+    }
+
+    /// A warning for each kind of dependency that is known not to compile for the sandbox.
+    ///
+    /// # Errors
+    /// When cargo cannot resolve the dependencies.
+    pub fn obstacles(&self, package: &Package) -> Result<Vec<String>, Error> {
+        let tree = self.tree(package)?;
+        Ok(of_c(&tree, package)
+            .into_iter()
+            .chain(of_native(&tree, package))
+            .collect())
+    }
+
+    /// The libraries of a plugin that are written for nightly Rust, as the compiler names them.
+    ///
+    /// # Errors
+    /// When cargo cannot resolve the dependencies.
+    pub fn nightly_crates(&self, package: &Package) -> Result<Vec<String>, Error> {
+        let graph = self.graph(package)?;
+        let linked = graph::below(&graph, &package.id, &SDK);
+        let is_nightly = |text: String| text.lines().any(|line| line.starts_with("#![feature("));
+        let targets = linked.iter().flat_map(|it| &it.targets);
+        let found = targets
+            .filter(|it| is_library(it) && fs::read_to_string(&it.src_path).is_ok_and(is_nightly));
+        Ok(found.map(|it| it.name.replace('-', "_")).collect())
+    }
+
+    fn tree(&self, package: &Package) -> Result<Tree, Error> {
         let features = package.features();
         let selection = [
             "--locked",
@@ -69,20 +119,48 @@ impl Workspace {
             "--features",
             &features,
         ];
-        let tree = Tree::ask(self.cargo(), self.target(), &selection)?;
-        let mut ways = tree.built_with(&package.name, &package.version, &C_TOOLS);
-        ways.retain(|way| way.last().is_some_and(|name| !WITHOUT_C.contains(name)));
-        let ways = Vec::from_iter(ways.iter().map(|way| way.join(" -> ")));
-        Ok((!ways.is_empty()).then(|| {
+        Tree::ask(self.cargo(), self.target(), &selection)
+    }
+}
+
+fn is_library(target: &Target) -> bool {
+    target.is_lib() || target.is_rlib() || target.is_dylib()
+}
+
+fn of_native(tree: &Tree, package: &Package) -> Option<String> {
+    let ways = tree.users(&package.name, &package.version, |it| {
+        !it.is_for_host && it.name == NATIVE_ONLY
+    });
+    let way = ways.first()?;
+    let of_proptest = match way.contains(&"proptest") {
+        true => {
+            ", such as `test-dependencies` of halo2_gadgets. If the circuit needs that feature but no code of \
+                 proptest, patch proptest with an empty crate in the plugin's Cargo.toml, and list it in `may-differ`"
+        }
+        false => "",
+    };
+    Some(format!(
+        "this dependency compiles only for Unix and Windows, not for the sandbox:\n  - {}\nTurn off the feature \
+         that brings it{of_proptest}",
+        [&way[..], &[NATIVE_ONLY]].concat().join(" -> ")
+    ))
+}
+
+fn of_c(tree: &Tree, package: &Package) -> Option<String> {
+    let mut ways = tree.users(&package.name, &package.version, |it| {
+        it.is_for_host && C_TOOLS.contains(&&*it.name)
+    });
+    ways.retain(|way| way.last().is_some_and(|name| !WITHOUT_C.contains(name)));
+    let ways = Vec::from_iter(ways.iter().map(|way| way.join(" -> ")));
+    (!ways.is_empty()).then(|| {
             format!(
                 "these dependencies have code in C, and the plugin's toolchain compiles only Rust for the sandbox:\n  \
-                 - {}\nTurn off the features that bring them, or move the circuit into a crate without them. Or use \
-                 `aureole-patch` in place of a plugin: it gives your own program Aureole's prover, if that uses a \
-                 release of Zcash's halo2 or of halo2-axiom",
+             - {}\nTurn off the features that bring them, or move the circuit into a crate without them. Or use \
+             `aureole-patch` in place of a plugin: it gives your own program Aureole's prover, if that uses a \
+             release of Zcash's halo2 or of halo2-axiom",
                 ways.join("\n  - ")
             )
-        }))
-    }
+})
 }
 
 /// The halo2 that was found below the package `id`, or why no plugin can prove the crate's circuits.

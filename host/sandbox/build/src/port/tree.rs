@@ -101,9 +101,14 @@ impl Tree {
         found
     }
 
-    /// For each package that a crate links and whose build script uses one of `tools`: the names on the shortest way
-    /// to it, without the crate's own.
-    pub(super) fn built_with(&self, name: &str, version: &str, tools: &[&str]) -> Vec<Vec<&str>> {
+    /// For each package that a crate links and that has a `wanted` dependency: the names on the shortest way to it,
+    /// without the crate's own.
+    pub(super) fn users(
+        &self,
+        name: &str,
+        version: &str,
+        wanted: fn(&Unit) -> bool,
+    ) -> Vec<Vec<&str>> {
         let roots = self
             .0
             .keys()
@@ -115,7 +120,7 @@ impl Tree {
             for linked in below().filter(|it| !it.is_for_host && seen.insert(*it)) {
                 next.push_back((linked, [&way[..], &[&*linked.name]].concat()));
             }
-            if below().any(|it| it.is_for_host && tools.contains(&&*it.name)) {
+            if below().any(wanted) {
                 found.push(way);
             }
         }

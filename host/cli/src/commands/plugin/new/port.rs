@@ -15,6 +15,7 @@ use super::{checkout, put};
 use crate::print;
 
 const SOURCE: &str = include_str!("../../../../templates/plugin/port.rs");
+const EXAMPLE: &str = include_str!("../../../../templates/plugin/port.json");
 
 /// How the author's crate is ported.
 #[derive(Debug, Default, PartialEq, Eq, Args)]
@@ -37,31 +38,37 @@ pub(super) struct Choices {
 }
 
 /// What a wrapped circuit has in place of the same text in [`SOURCE`].
-const WRAPPED: [(&str, &str); 6] = [
+const WRAPPED: [(&str, &str); 8] = [
     (
-        "use aureole_sdk::",
-        "use aureole_axiom::{Axiom, to_axiom};\nuse aureole_sdk::",
+        "use aureole_sdk::{Element",
+        "use aureole_axiom::{Axiom, halo2_axiom::halo2curves::pasta};\nuse aureole_sdk::{Element",
+    ),
+    (
+        "    secret: Element<Fp>",
+        "    // The circuit takes your halo2's field, and public inputs are in the SDK's.\n    secret: Element<pasta::Fp>",
+    ),
+    (
+        "= super::Port",
+        "= aureole_sdk::Over<super::Port, super::Fp>",
     ),
     (
         "\n    type Params",
         "    // As in your halo2's plain `keygen_vk`.\n    const COMBINE_SELECTORS: bool = false;\n\n    type Params",
     ),
-    ("= MyCircuit", "= Axiom<MyCircuit>"),
+    ("= MyCircuit;", "= Axiom<MyCircuit>;"),
     ("MyCircuit::default()", "Axiom::new(MyCircuit::default())"),
     (
-        "MyCircuit::new(secret)",
-        "Axiom::new(MyCircuit::new(to_axiom(secret)))",
+        "MyCircuit::new(input.secret.get())",
+        "Axiom::new(MyCircuit::new(input.secret.get()))",
     ),
     ("export!(Port)", "export!(Over<Port, Fp>)"),
 ];
 
 /// What differs again over BN254.
-const BN254: [(&str, &str); 7] = [
-    ("{Fp, ", "{Accumulator, "),
-    (
-        ", field_element}",
-        ", Transcript, bn254::Fr, field_element}",
-    ),
+const BN254: [(&str, &str); 8] = [
+    ("{Element, Fp, ", "{Accumulator, Element, "),
+    ("pasta", "bn256"),
+    ("PublicInput}", "PublicInput, Transcript, bn254::Fr}"),
     ("Fp", "Fr"),
     ("impl Plugin for", "impl Plugin<Fr> for"),
     (
@@ -70,10 +77,10 @@ const BN254: [(&str, &str); 7] = [
          const TRANSCRIPT: Transcript = Transcript::Blake2b;\n\n    type Params",
     ),
     ("five numbered", "six numbered"),
-    ("vec![result]))\n    }\n", ACCUMULATOR),
+    (".get()]))\n    }\n", ACCUMULATOR),
 ];
 
-const ACCUMULATOR: &str = "vec![result]))
+const ACCUMULATOR: &str = ".get()]))
     }
 
     // 6. A circuit that verifies other proofs must declare its accumulator, or false inner proofs are accepted.
@@ -90,11 +97,7 @@ const CHOICE: (&str, &str) = (
 );
 
 /// What differs again for PSE's fork.
-const PSE: [(&str, &str); 3] = [
-    ("Axiom", "Pse"),
-    ("to_axiom", "to_pse"),
-    ("= false", "= true"),
-];
+const PSE: [(&str, &str); 2] = [("Axiom", "Pse"), ("= false", "= true")];
 
 /// The files of the template that a port begins with. It has no halo2 of its own.
 pub(super) fn files(template: &[(&'static str, &str)]) -> Vec<(&'static str, String)> {
@@ -104,6 +107,7 @@ pub(super) fn files(template: &[(&'static str, &str)]) -> Vec<(&'static str, Str
             Some((path, text.split_inclusive('\n').filter(kept).collect()))
         }
         ".gitignore" | "src/lib.rs" => Some((path, text.to_owned())),
+        "examples/proves.json" => Some((path, EXAMPLE.to_owned())),
         _ => None,
     });
     files.collect()
@@ -166,7 +170,18 @@ pub(super) fn finish(
     if let Some(differences) = &draft.differences {
         print::remark(format_args!("warning: {differences}"));
     }
-    if let Ok(Some(warning)) = draft.workspace.warning_of_c(&draft.package) {
+    // Cargo has no answer to these before the author has filled a vendor folder.
+    let Draft {
+        workspace, package, ..
+    } = &draft;
+    allow_nightly(
+        folder,
+        &workspace.nightly_crates(package).unwrap_or_default(),
+    )?;
+    for warning in workspace.unsound_gadgets(package).unwrap_or_default() {
+        print::remark(format_args!("warning: {warning}"));
+    }
+    for warning in workspace.obstacles(package).unwrap_or_default() {
         print::remark(format_args!(
             "warning: {warning}.\nTo begin again with fewer features, use --no-default-features, \
              --no-workspace-features and --features"
@@ -192,6 +207,21 @@ pub(super) fn finish(
         Field::Bn254 => format!("{} over BN254", halo2.name),
         Field::Pasta => format!("{} over Pasta", halo2.name),
     })
+}
+
+/// Lets plain cargo compile these crates, as the plugin's build does.
+fn allow_nightly(folder: &Path, crates: &[String]) -> anyhow::Result<()> {
+    let path = folder.join(".cargo/config.toml");
+    let copied = fs::read_to_string(&path).unwrap_or_default();
+    if crates.is_empty() || copied.contains("RUSTC_BOOTSTRAP") {
+        return Ok(());
+    }
+    let text = format!(
+        "[env]\n# Lets `cargo test` and editors compile these crates, which are written for nightly Rust.\n\
+         RUSTC_BOOTSTRAP = {}\n{copied}",
+        json!(crates.join(","))
+    );
+    put(&path, text.as_bytes())
 }
 
 /// The new crate, with what it takes from the author's workspace.
@@ -294,6 +324,7 @@ fn add(folder: &Path, from: &Crate, choices: &Choices) -> anyhow::Result<Option<
         // Not with `cargo add`: it would resolve the crate without its lock file and its patches.
         Crate::Folder(theirs) => {
             let original = Original::open(theirs, folder)?;
+            original.check_library()?;
             if choices.halo2.is_none() {
                 original.check_manifest()?;
             }
