@@ -11,17 +11,14 @@
 //! Public inputs move too. Holding them constant could hide a hole: a value witnessed twice may be
 //! fixed twice by two public results, each from its own copy.
 
-mod matrix;
-mod table;
-mod values;
-
-use std::collections::BTreeMap;
-
 use aureole_ir::{Circuit, Column, Field, Witness};
 use aureole_sdk::{CircuitField, bn254::Fr};
 use pasta_curves::Fp;
 
-use self::{matrix::Matrix, table::Table};
+use crate::cells::{Cells, advice_cells, public_cells};
+use crate::echelon::Echelon;
+use crate::effort::{Effort, Stop};
+use crate::equations::{Equations, Role};
 
 /// What [`freedom`] found.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,7 +63,7 @@ pub fn freedom(circuit: &Circuit, witness: &Witness) -> Result<Freedom, FreedomE
     match circuit.field {
         Field::PallasBase => freedom_over::<Fp>(circuit, witness),
         Field::Bn254Scalar => freedom_over::<Fr>(circuit, witness),
-        _ => Err(missing("a known field")),
+        _ => Err(malformed(Stop::Missing("a known field"))),
     }
 }
 
@@ -74,72 +71,61 @@ fn freedom_over<F: CircuitField>(
     circuit: &Circuit,
     witness: &Witness,
 ) -> Result<Freedom, FreedomError> {
-    let table = Table::<F>::new(circuit, witness)?;
-    let mut matrix = Matrix::new();
-    let rows = (0..1_u32 << circuit.k).filter(|row| table.is_usable(*row));
-    let lookups = &circuit.constraint_system.lookups;
-    let mut entries = vec![BTreeMap::new(); lookups.len()];
-    for (lookup, entries) in lookups.iter().zip(&mut entries) {
-        if lookup.computed_table.is_empty() {
-            continue;
-        }
-        for row in rows.clone() {
-            let (entry, gradients) = tuple(&table, &lookup.computed_table, row)?;
-            entries.entry(entry).or_insert(gradients);
-        }
-    }
-    for row in rows {
-        for gate in &circuit.constraint_system.gates {
-            for constraint in &gate.constraints {
-                let (value, gradient) = table.differentiate(constraint.expression, row)?;
-                if value != F::ZERO {
-                    return Err(FreedomError::Unsatisfied {
-                        gate: gate.name.clone(),
-                        constraint: constraint.name.clone(),
-                        row,
-                    });
-                }
-                matrix.insert(gradient);
-            }
-        }
-        // A table is a finite set, so an input moves only with its entry. Fixed entries stay.
-        for (lookup, entries) in lookups.iter().zip(&entries) {
-            let (input, gradients) = tuple(&table, &lookup.inputs, row)?;
-            let mut of_entry = entries.get(&input).into_iter().flatten();
-            for mut gradient in gradients {
-                for (unknown, weight) in of_entry.next().into_iter().flatten() {
-                    *gradient.entry(*unknown).or_insert(F::ZERO) -= weight;
-                }
-                gradient.retain(|_, weight| *weight != F::ZERO);
-                matrix.insert(gradient);
-            }
-        }
-    }
-
-    let (pivots, mut unknowns) = matrix.into_parts();
-    unknowns.extend(table.copied_unknowns());
-    let free: Vec<Unknown> = unknowns
+    let (system, layout, effort) = (
+        &circuit.constraint_system,
+        &circuit.layout,
+        Effort::unbounded(),
+    );
+    let advice = advice_cells(0..system.advice_columns, 1 << circuit.k);
+    let mut order = Vec::from_iter(advice.chain(public_cells(circuit).map(|it| it.0)));
+    order.sort_by_key(|&(column, row)| Unknown { row, column });
+    let cells = Cells::<F>::new(
+        circuit,
+        witness,
+        &mut order.into_iter().map(|it| (it, None)),
+        &effort,
+    );
+    // The last rows hold blinding values; no selector is on there, and no cell is assigned.
+    let used = layout
+        .selector_rows
         .iter()
-        .filter(|unknown| !pivots.contains(unknown))
-        .copied()
-        .collect();
+        .map(|it| it.row)
+        .chain(layout.fixed_cells.iter().map(|it| it.row));
+    let rows = used
+        .max()
+        .unwrap_or(0)
+        .saturating_add(1)
+        .min(1 << circuit.k);
+    let equations = cells
+        .and_then(|cells| Equations::new(system, cells, rows, &effort))
+        .map_err(malformed)?;
+    if let Some((row, Role::Constraint(gate, constraint))) = equations.broken {
+        let gate = &system.gates[gate];
+        let constraint = gate.constraints[constraint].name.clone();
+        return Err(FreedomError::Unsatisfied {
+            gate: gate.name.clone(),
+            constraint,
+            row,
+        });
+    }
+    let classes = &equations.cells.classes;
+    let mut is_mentioned = Vec::from_iter(classes.iter().map(|it| it.is_copied));
+    let mut echelon = Echelon::new(classes.len());
+    for (_, sum) in equations.linear(rows) {
+        sum.iter().for_each(|term| is_mentioned[term.0] = true);
+        echelon.insert(&sum, &effort).map_err(malformed)?;
+    }
+    let unknowns = (1..classes.len()).filter(|it| is_mentioned[*it]);
+    let free = unknowns
+        .clone()
+        .filter(|it| echelon.is_free(*it))
+        .map(|it| classes[it].cell);
+    let free_cells = Vec::from_iter(free.map(|(column, row)| Unknown { row, column }));
     Ok(Freedom {
-        directions: free.len(),
-        unknowns: unknowns.len(),
-        free_cells: free,
+        directions: free_cells.len(),
+        unknowns: unknowns.count(),
+        free_cells,
     })
-}
-
-/// The values and derivatives of one side of a lookup on a row.
-fn tuple<F: CircuitField>(
-    table: &Table<'_, F>,
-    nodes: &[u32],
-    row: u32,
-) -> Result<(Vec<F>, Vec<Gradient<F>>), FreedomError> {
-    nodes
-        .iter()
-        .map(|node| table.differentiate(*node, row))
-        .collect()
 }
 
 /// An advice or instance cell that stands for all those it is copied to; ordered from the first
@@ -152,9 +138,9 @@ pub struct Unknown {
     pub column: Column,
 }
 
-/// Derivatives by unknown; those not listed are zero.
-type Gradient<F> = BTreeMap<Unknown, F>;
-
-fn missing(what: &'static str) -> FreedomError {
-    FreedomError::Malformed { what }
+fn malformed(stop: Stop) -> FreedomError {
+    match stop {
+        Stop::Missing(what) => FreedomError::Malformed { what },
+        Stop::Unfinished => unreachable!("the count has no time limit"),
+    }
 }

@@ -1,18 +1,52 @@
-//! Tests that a circuit's author runs against soundness holes; a development dependency.
+//! Looks for missing constraints in a circuit. It is a development dependency of a plugin.
 //!
-//! - [`tampered_cells`] changes every advice cell of a good witness in turn, and
-//!   [`tampered_public_inputs`] every public input, and each returns those whose change no
-//!   constraint detected. A cell in that list is not constrained at all.
-//! - [`freedom`] counts in how many independent directions witness and public inputs *together*
-//!   can be moved without breaking a constraint. A value that was witnessed twice where it should
-//!   have been copied passes the first test, and adds directions here. (A base point witnessed
-//!   twice made counterfeiting possible in Zcash's Orchard for four years.)
+//! - `audit` does in a test what `aureole plugin fuzz` does, and needs the feature `findings`. [`Search`] does the
+//!   same for any recorded circuit.
+//! - [`tampered_cells`] changes every advice cell of a good witness in turn, and [`tampered_public_inputs`] every
+//!   public input. Each returns those whose change halo2's own `MockProver` does not detect.
+//! - [`freedom`] counts in how many independent directions witness and public inputs *together* can be moved without
+//!   breaking a constraint.
 //!
-//! Neither is a proof of soundness: both look around one witness. They find what careful
-//! readers have missed.
+//! None of them shows that a circuit is sound, because each looks around one witness.
+//!
+//! ```text
+//!   cells ──▶ equations ──┬──▶ probe ────────────────┬──▶ report ──▶ accepted
+//!                         └──▶ echelon ──┬──▶ rules ─┘
+//!                                        └──▶ freedom
+//! ```
 
+#[cfg(feature = "findings")]
+mod accepted;
+mod cells;
+mod echelon;
+mod effort;
+mod equations;
+#[cfg(feature = "sdk")]
 mod freedom;
+#[cfg(feature = "findings")]
+mod input;
+#[cfg(all(feature = "sdk", feature = "findings"))]
+mod plugin;
+#[doc(hidden)]
+pub mod probe;
+mod program;
+mod report;
+mod rules;
+mod search;
+#[cfg(feature = "sdk")]
 mod tamper;
 
+#[cfg(feature = "findings")]
+pub use accepted::{Accepted, AcceptedError};
+pub use cells::Field;
+pub use effort::Effort;
+#[cfg(feature = "sdk")]
 pub use freedom::{Freedom, FreedomError, Unknown, freedom};
+#[cfg(feature = "findings")]
+pub use input::numbers_in;
+#[cfg(all(feature = "sdk", feature = "findings"))]
+pub use plugin::{Failure, audit, audit_examples};
+pub use report::{Finding, FoundCell, Report};
+pub use search::{Search, SearchError};
+#[cfg(feature = "sdk")]
 pub use tamper::{AuditError, TamperedCell, tampered_cells, tampered_public_inputs};

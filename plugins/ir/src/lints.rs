@@ -94,6 +94,10 @@ fn gates(checked: &CheckedCircuit, nodes: &Nodes) -> Vec<Lint> {
     }
     // One for all: a gadget crate brings gates that a circuit has no use for.
     if !never_on.is_empty() {
+        let meaning = match never_on.len() == cs.gates.len() {
+            true => "and the circuit has no other gate: enable its selector",
+            false => "which is normal for a gadget's gate that this circuit does not use",
+        };
         let more = never_on.len().saturating_sub(NAMED_MAX);
         never_on.truncate(NAMED_MAX);
         let mut item = never_on.join(", ");
@@ -103,9 +107,10 @@ fn gates(checked: &CheckedCircuit, nodes: &Nodes) -> Vec<Lint> {
         lints.push(Lint::new(
             "lint.gate_never_on",
             item,
-            "selectors, or the fixed columns that it is multiplied by, are zero in every row: it \
-             constrains nothing, which is normal for a gadget's gate that this circuit does not \
-             use",
+            format!(
+                "selectors, or the fixed columns that it is multiplied by, are zero in every row: it \
+                 constrains nothing, {meaning}"
+            ),
         ));
     }
     lints

@@ -65,6 +65,9 @@ fn compare<'a>(place: &mut Vec<&'a str>, old: &'a Value, new: &Value, lost: &mut
                 }
             }
         }
+        // A flag that a command required has become optional.
+        (Value::String(old), Value::String(new))
+            if place.last() == Some(&"needs") && old.starts_with(&format!("{new} --")) => {}
         _ if old == new || is_more(place, old, new) => {}
         _ => lost.push(format!(
             "{}: was {}, is {}",

@@ -52,6 +52,82 @@ fn fuzz_finds_a_forgotten_range_check_by_name_and_exits_with_1() -> anyhow::Resu
 }
 
 #[test]
+fn a_finding_has_its_cells_names_in_json_and_their_values_only_on_request() -> anyhow::Result<()> {
+    let folder = folder()?;
+    for (flag, value) in [("", Value::Null), (" --reveal", json!("0xa"))] {
+        let ran = alone(
+            folder.path(),
+            &format!("plugin fuzz leaky.wasm --input good.json --output json{flag}"),
+        )?;
+        let answer: Value = serde_json::from_str(&ran.stdout)?;
+        let cell = &answer["findings"][0]["places"][0][0];
+        assert_eq!(
+            [&cell["name"], &cell["region"]],
+            ["low", "the number"],
+            "{answer}"
+        );
+        assert_eq!(cell["value"], value);
+        // Programs for earlier releases read this form.
+        let group: aureole_prover::Finding =
+            serde_json::from_value(answer["groups"][0]["first"].clone())?;
+        assert_eq!(group.kind, aureole_prover::FindingKind::Together);
+    }
+    Ok(())
+}
+
+#[test]
+fn fuzz_keeps_accepted_findings_and_free_cells_in_a_file_with_the_authors_comments()
+-> anyhow::Result<()> {
+    let folder = folder()?;
+    let path = folder.path().join("audit.toml");
+    let fuzz = |flags: &str, code, words: &str| {
+        let ran = alone(
+            folder.path(),
+            &format!("plugin fuzz leaky.wasm --input good.json{flags}"),
+        )?;
+        let said = ran.stdout + &ran.stderr;
+        assert!(
+            ran.code == Some(code) && said.contains(words),
+            "{flags}: {said}"
+        );
+        anyhow::Ok(())
+    };
+    fuzz(" --accept other --reason meant", 1, "no finding has")?;
+    fuzz(" --save --time 0", 1, "unfinished")?;
+    assert!(!path.exists());
+    fuzz(" --accept together --reason meant", 0, "wrote")?;
+    fuzz("", 0, "reason: meant")?;
+
+    let saved = format!("# Reviewed.\n{}", fs::read_to_string(&path)?);
+    let (before, _) = saved.rsplit_once("= ").unwrap_or_default();
+    fs::write(&path, format!("{before}= 0\n"))?;
+    fuzz("", 1, "the free cells in 'the number' rose from 0")?;
+    fuzz(" --accept together --reason meant", 1, "rose from 0")?;
+    fuzz(" --save", 0, "nothing suspicious")?;
+    assert_eq!(fs::read_to_string(&path)?, saved);
+    Ok(())
+}
+
+#[test]
+fn fuzz_has_no_finding_in_the_examples_of_the_bundled_plugins() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    for name in [
+        "merkle",
+        "range",
+        "preimage",
+        "preimage-evm",
+        "lean-imt",
+        "liabilities",
+        "member",
+        "member-evm",
+    ] {
+        let file = plugin_path(name)?.display().to_string();
+        cli::aureole(None, folder.path(), ["plugin", "fuzz", &file])?.text()?;
+    }
+    Ok(())
+}
+
+#[test]
 fn fuzz_has_no_finding_in_the_first_party_circuits_and_counts_their_free_values()
 -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
@@ -104,10 +180,16 @@ fn fuzz_of_a_large_circuit_keeps_to_its_time_and_says_what_it_left_out() -> anyh
             "--time",
             time,
         ];
-        cli::aureole(None, folder.path(), line)?.json()
+        let ran = cli::aureole(None, folder.path(), line)?;
+        assert_eq!(ran.code, Some((time == "0").into()), "{}", ran.stderr);
+        anyhow::Ok(serde_json::from_str::<Value>(&ran.stdout)?)
     };
     let (hurried, whole) = (fuzz("0")?, fuzz("60")?);
     assert!(hurried["unseen"].as_u64() > Some(1000), "{hurried}");
+    assert_eq!(
+        [&hurried["finished"], &hurried["suspicious"]],
+        [false, true]
+    );
     assert_eq!(whole["unseen"], 0, "{whole}");
     assert_eq!(whole["suspicious"], false, "{whole}");
     Ok(())

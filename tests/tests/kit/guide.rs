@@ -7,7 +7,7 @@ use anyhow::Context as _;
 use aureole_tests::{Application, Node};
 use serde_json::json;
 
-use crate::author::{Author, checkout, ran};
+use crate::author::{Author, block, checkout, ran};
 
 /// The worked example of a page in `docs/`.
 pub(crate) fn worked_example(page: &str) -> anyhow::Result<String> {
@@ -30,7 +30,7 @@ async fn the_guides_worked_example_ends_with_a_proof_from_a_node() -> anyhow::Re
     .text()?;
     for word in [
         "a node with default limits takes it",
-        "6 of 6 examples as expected",
+        "6 of 6 examples as expected\n",
         "circles@0.1.0  ready",
         "signer",
     ] {
@@ -47,6 +47,51 @@ async fn the_guides_worked_example_ends_with_a_proof_from_a_node() -> anyhow::Re
             .signer
             .is_some_and(|signer| signer.starts_with("ed25519:"))
     );
+    Ok(())
+}
+
+#[test]
+fn the_tutorials_reader_forgets_a_copy_is_told_where_mends_it_and_uploads() -> anyhow::Result<()> {
+    let node = Node::start()?;
+    let author = Author::of("circles", Some(node.url()))?;
+    let part = |name, kind| {
+        block(
+            "docs/tutorial.md",
+            &format!("<!-- the {name} -->\n```{kind}\n"),
+        )
+    };
+    let (mistake, finding) = (part("mistake", "rust")?, part("finding", "text")?);
+    author.edit("circles/src/circuit.rs", "Ok(running)", &mistake)?;
+    for (verb, code, mark) in [("test", 0, "warning: "), ("fuzz", 1, "SUSPICIOUS: ")] {
+        let told = author.run(&["plugin", verb, "circles"])?;
+        assert_eq!(told.code, Some(code), "{}", told.stderr);
+        assert!(
+            told.stdout.contains(&[mark, &finding].concat()),
+            "{}",
+            told.stdout
+        );
+        assert_eq!(told.stdout.matches(mark).count(), 1, "{}", told.stdout);
+    }
+
+    let second_line = mistake
+        .lines()
+        .nth(1)
+        .context("the mistake has two lines")?;
+    author.edit(
+        "circles/src/circuit.rs",
+        second_line,
+        &part("cure", "rust")?,
+    )?;
+    author.edit("circles/Cargo.toml", "0.1.0", "0.1.1")?;
+    let script = format!(
+        "aureole plugin key new publisher.key; cd circles; {}",
+        part("upload", "sh")?
+    );
+    let said = ran(author
+        .program(Path::new("/bin/sh"))?
+        .args(["-euc", &script]))?
+    .text()?;
+    assert!(said.contains("circles@0.1.1  ready"), "{said}");
     Ok(())
 }
 

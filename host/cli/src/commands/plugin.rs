@@ -1,6 +1,7 @@
 //! `aureole plugin`: commands for plugin authors, one file each, and commands that call a node.
 
 mod accumulator;
+mod audit;
 pub(crate) mod build;
 pub(crate) mod check;
 mod checkout;

@@ -73,6 +73,15 @@ impl Recorded {
         })
     }
 
+    /// Makes it the plugin's circuit for these parameters.
+    pub(crate) async fn set_params(&mut self, params: Value) -> anyhow::Result<()> {
+        if params != self.recording.params {
+            self.schemas.check_params(&params).map_err(failure)?;
+            self.recording = self.host.recording(params).await.map_err(failure)?;
+        }
+        Ok(())
+    }
+
     /// Makes it the circuit whose proofs cover this many inputs, if there is a number.
     pub(crate) async fn together(mut self, inputs: Option<u32>) -> anyhow::Result<Self> {
         if inputs.is_some() {

@@ -71,7 +71,7 @@ mod tests {
     type Tested = super::Port;
 
     #[test]
-    fn the_good_examples_satisfy_the_circuit() {
+    fn the_good_examples_satisfy_the_circuit_and_show_no_missing_constraint() {
         let examples: Vec<Value> = from_str(include_str!("../examples/proves.json")).unwrap();
         let defaults = native::describe::<Tested>().unwrap().default_params;
         for example in examples {
@@ -80,6 +80,7 @@ mod tests {
             let input = example["input"].to_string();
             native::check::<Tested>(&params).unwrap();
             native::mock::<Tested>(&params, &input).unwrap();
+            aureole_audit::audit::<Tested>(&params, &input).unwrap();
         }
     }
 }

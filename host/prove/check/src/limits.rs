@@ -18,13 +18,6 @@ pub const FAILURE_CELLS_MAX: usize = 32;
 /// With ten thousand entries, all groups are known.
 pub const FINDINGS_MAX: usize = 10_000;
 
-/// Most constraints named with one finding: those that read one cell, and a cell that more than
-/// a dozen read is seldom forgotten by all.
-pub(crate) const FINDING_READERS_MAX: usize = 12;
-
-/// Most values by which a probe tries to repair one broken constraint: what a gate reads.
-pub(crate) const PROBE_PARTNERS_MAX: usize = 12;
-
 /// Rows that one parallel job of the check evaluates: some 50 µs of work on a small gate, so
 /// that scheduling does not show.
 pub(crate) const CHECK_ROWS_PER_JOB: usize = 256;

@@ -70,7 +70,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/api", &["json"]),
     ("host/sandbox/runtime", &["ir", "lower"]),
     ("host/prove/backend", &["ir", "plonk"]),
-    ("host/prove/check", &["ir", "bn254", "backend"]),
+    ("host/prove/check", &["ir", "audit", "bn254", "backend"]),
     ("host/prove/kernels", &[]),
     ("host/prove/plonk", &["ir", "kernels"]),
     ("host/prove/halo2", &["ir", "kernels", "plonk", "openings"]),

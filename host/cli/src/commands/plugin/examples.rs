@@ -81,7 +81,7 @@ pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<Example>> {
     Ok(examples)
 }
 
-fn files(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
+pub(super) fn files(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     let examples = folder.join("examples");
     if examples.is_dir() {

@@ -1,74 +1,75 @@
-//! `aureole plugin fuzz`: changes a witness cell by cell and reports changes that no constraint
-//! detects.
+//! `aureole plugin fuzz`: looks for missing constraints, and fails on a finding that the author has not accepted.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::bail;
+use anyhow::{Context as _, ensure};
+use aureole_audit::{Finding, FoundCell, Report};
 use aureole_ir::Witness;
-use aureole_prover::{Effort, Finding, FindingKind, FoundCell, Probed, Unsatisfied, probe};
 use clap::Args;
 use serde::Serialize;
+use serde_json::{Value, json};
 
+use super::audit::{AuditFile, Auditor, merged};
+use super::examples::{self, Expectation};
 use super::source::Source;
 use crate::commands::recorded::Recorded;
-use crate::commands::{Context, read_json, unsatisfied};
-use crate::{print, progress};
+use crate::commands::{Context, read_json};
+use crate::print;
+use crate::workbench::Purpose;
 
-/// Change a good witness cell by cell and report every change that still satisfies the circuit.
+/// Look for missing constraints around the witnesses of good inputs.
 ///
-/// Such a change is likely a missing constraint. Public inputs stay as they are; cells that are
-/// copies of each other change together; a change that breaks one constraint is repaired with one
-/// other cell where that is possible. Exits 1 if something is found. It looks around one witness:
-/// run it with several inputs, and take silence for what it is.
+/// It reports equal cells that lack a copy constraint, gates that are off, and changes of the
+/// witness that still satisfy the circuit. It exits with 1 if it finds something that `audit.toml`
+/// does not accept, or if it does not finish. That file lies in the crate's folder, or for a
+/// component's file in the current folder. Many mistakes cannot be found this way.
 #[derive(Debug, Args)]
 pub(crate) struct Fuzz {
     #[command(flatten)]
     source: Source,
-    /// JSON file with an input that satisfies the circuit; `-` reads standard input
+    /// JSON file with an input that satisfies the circuit, in place of the plugin's examples; `-`
+    /// reads standard input
     #[arg(long, value_name = "FILE")]
-    input: PathBuf,
+    input: Option<PathBuf>,
     /// JSON file with the circuit's parameters, in place of the plugin's defaults
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", requires = "input")]
     params: Option<PathBuf>,
     /// A finding that is known and meant, by words of its first line; may be repeated
     #[arg(long, value_name = "WORDS")]
     accept: Vec<String>,
-    /// Look for so many seconds at most, and say how much was not looked at
-    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
-    time: u64,
+    /// Why those findings are harmless. This writes them into `audit.toml`, so later runs accept them too
+    #[arg(long, value_name = "TEXT", requires = "accept")]
+    reason: Option<String>,
+    /// Write each region's number of free cells into `audit.toml`. A later run fails if one has grown
+    #[arg(long)]
+    save: bool,
+    /// Show the values of the cells, which are private
+    #[arg(long)]
+    reveal: bool,
+    /// Stop after so many seconds for each input, and fail if the search is unfinished
+    #[arg(long, value_name = "SECONDS")]
+    time: Option<u64>,
     /// How many field elements an honest prover chooses freely. Ways to move witness and public
     /// inputs together without breaking anything are counted as well, and more of them than that
     /// are reported: a value that was witnessed twice is one
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", requires = "input")]
     free: Option<u64>,
-}
-
-/// Findings that differ in numbers only.
-#[derive(Debug, Serialize)]
-struct Group {
-    kind: FindingKind,
-    title: String,
-    accepted: bool,
-    count: u64,
-    first: Finding,
 }
 
 /// The answer.
 #[derive(Debug, Serialize)]
 struct Answer {
     plugin: String,
+    /// The run fails: it has an open finding or too many directions, or it is unfinished.
     suspicious: bool,
-    values: u64,
-    pinned: u64,
-    changes: u64,
-    padding: u64,
-    /// Values for which the time did not suffice.
-    unseen: u64,
-    groups: Vec<Group>,
+    #[serde(flatten)]
+    report: Report,
+    /// The probe's findings again, for programs that do not know `findings`.
+    groups: Vec<Value>,
+    /// The findings that are left out, of which there are none.
     more: u64,
     /// Where it was asked for.
     freedom: Option<DegreesOfFreedom>,
@@ -85,39 +86,58 @@ struct DegreesOfFreedom {
 
 /// Fuzzes; something suspicious is an answer with exit code 1.
 pub(super) async fn run(context: &Context, options: &Fuzz) -> anyhow::Result<ExitCode> {
-    let input = read_json(&options.input)?;
-    let component = options.source.component()?;
-    let recorded = Recorded::open(context, component, options.params.as_deref()).await?;
-    let spinner = progress::spinner(context.output, "computing the witness");
-    let witness = recorded.witness(&input).await?;
-    spinner.finish_and_clear();
-    let probed = watched(
-        context,
-        &recorded,
-        &witness,
-        Duration::from_secs(options.time),
-    )
-    .await?;
-    let probed = match probed {
-        Ok(probed) => probed,
-        Err(broken) => {
-            let failures = unsatisfied::failures(&broken);
-            unsatisfied::print(
-                &failures,
-                broken.more,
-                Some(recorded.recording.circuit.circuit()),
-            );
-            bail!("the input does not satisfy the circuit, so there is nothing to change");
+    let folder = options.source.folder().unwrap_or(Path::new("."));
+    let mut file = AuditFile::read(folder)?;
+    let (mut recorded, inputs) = open(context, options, folder).await?;
+    let (mut reports, mut freedom) = (Vec::new(), None);
+    for (params, inputs) in inputs.into_values() {
+        recorded.set_params(params.clone()).await?;
+        let inputs: Vec<_> = inputs
+            .iter()
+            .map(|it| recorded.check_input(it))
+            .collect::<Result<_, _>>()?;
+        let (time, reveal) = (options.time.map(Duration::from_secs), options.reveal);
+        let auditor = Auditor {
+            context,
+            host: &recorded.host,
+            time,
+            reveal,
+        };
+        reports.push((params, auditor.search(&recorded.recording, &inputs).await?));
+        if let (Some(expected), [input]) = (options.free, &*inputs) {
+            freedom = Some(count(&recorded, recorded.witness(input).await?, expected).await?);
         }
-    };
-    let mut answer = answer(recorded.label(), &probed, &options.accept);
-    if let Some(expected) = options.free {
-        let spinner = progress::spinner(context.output, "counting directions");
-        let freedom = count(&recorded, witness, expected).await?;
-        spinner.finish_and_clear();
-        answer.suspicious |= freedom.directions > expected;
-        answer.freedom = Some(freedom);
     }
+    if options.save || options.reason.is_some() {
+        save(options, &mut file, &reports)?;
+    }
+    for (params, report) in &mut reports {
+        file.accepted.apply(params, report);
+    }
+    let mut report = merged(reports.into_iter().map(|(_, report)| report));
+    for finding in &mut report.findings {
+        if options.reason.is_none()
+            && options
+                .accept
+                .iter()
+                .any(|words| finding.title.contains(words))
+        {
+            finding
+                .accepted
+                .get_or_insert_with(|| "--accept names it".to_owned());
+        }
+    }
+    let answer = Answer {
+        plugin: recorded.label(),
+        suspicious: !report.passes()
+            || freedom
+                .as_ref()
+                .is_some_and(|it| it.directions > it.expected),
+        groups: report.findings.iter().filter_map(group).collect(),
+        report,
+        more: 0,
+        freedom,
+    };
     print::result(context.output, &answer, show)?;
     Ok(if answer.suspicious {
         ExitCode::FAILURE
@@ -126,35 +146,89 @@ pub(super) async fn run(context: &Context, options: &Fuzz) -> anyhow::Result<Exi
     })
 }
 
-/// Probes on another thread, and shows how far it is.
-async fn watched(
+/// A circuit's parameters with its inputs, by the parameters' text.
+type Inputs = BTreeMap<String, (Value, Vec<Value>)>;
+
+/// Opens the plugin, and reads the given input, or else all the good examples of the folder and of the plugin.
+async fn open(
     context: &Context,
-    recorded: &Recorded,
-    witness: &Witness,
-    time: Duration,
-) -> anyhow::Result<Result<Probed, Unsatisfied>> {
-    let effort = Arc::new(Effort::within(time));
-    let bar = progress::values(context.output, "changing cells");
-    let (circuit, annotations) = (
-        recorded.recording.circuit.clone(),
-        recorded.annotations().await?,
+    options: &Fuzz,
+    folder: &Path,
+) -> anyhow::Result<(Recorded, Inputs)> {
+    let mut all = Vec::new();
+    if let Some(input) = &options.input {
+        all.push((
+            options.params.as_deref().map(read_json).transpose()?,
+            read_json(input)?,
+        ));
+    } else if options.source.folder().is_some() && !examples::files(folder)?.is_empty() {
+        let good = examples::read(folder)?
+            .into_iter()
+            .filter(|it| matches!(it.expect, Expectation::Proves(_)));
+        all.extend(good.map(|it| (it.params, it.input)));
+    }
+    let params = all.first().and_then(|(params, _)| params.clone());
+    let recorded =
+        Recorded::record(context, options.source.component()?, params, Purpose::Trial).await?;
+    let description = recorded.description();
+    if options.input.is_none() && description.default_params.is_some() {
+        let own = description.input_schema["examples"]
+            .as_array()
+            .into_iter()
+            .flatten();
+        all.extend(own.map(|input| (None, input.clone())));
+    }
+    ensure!(
+        !all.is_empty(),
+        "the plugin has no example that gives a proof: give --input FILE"
     );
-    let (witness, watched) = (witness.clone(), Arc::clone(&effort));
-    let mut probing =
-        tokio::task::spawn_blocking(move || probe(&circuit, &annotations, &witness, &watched));
-    let probed = loop {
-        match tokio::time::timeout(progress::TURN, &mut probing).await {
-            Ok(probed) => break probed?,
-            Err(_) => progress::set(&bar, effort.progress()),
+    let mut inputs = Inputs::new();
+    for (params, input) in all {
+        let params = params.or_else(|| description.default_params.clone());
+        let params = params
+            .context("the plugin has no default parameters: give each example its `params`")?;
+        inputs
+            .entry(params.to_string())
+            .or_insert((params, Vec::new()))
+            .1
+            .push(input);
+    }
+    Ok((recorded, inputs))
+}
+
+/// Writes the accepted findings and the numbers of free cells. Only `--save` replaces numbers that the file has.
+fn save(options: &Fuzz, file: &mut AuditFile, reports: &[(Value, Report)]) -> anyhow::Result<()> {
+    let all = merged(reports.iter().map(|(_, report)| report.clone()));
+    ensure!(
+        all.finished,
+        "the search is unfinished, so audit.toml stays as it is: raise --time, or leave it out"
+    );
+    if let Some(reason) = &options.reason {
+        for words in &options.accept {
+            let mut named = all
+                .findings
+                .iter()
+                .filter(|it| it.title.contains(words))
+                .peekable();
+            ensure!(
+                named.peek().is_some(),
+                "no finding has {words:?} in its first line, so audit.toml stays as it is. To accept a higher number \
+                 of free cells, use --save"
+            );
+            named.try_for_each(|finding| file.accept(finding, reason))?;
         }
-    };
-    bar.finish_and_clear();
-    Ok(probed)
+    }
+    for (params, report) in reports {
+        if options.save || file.accepted.key_of(params).is_none() {
+            file.set_free_cells(params, report)?;
+        }
+    }
+    file.write()
 }
 
 #[cfg(not(feature = "audit"))]
 async fn count(_: &Recorded, _: Witness, _: u64) -> anyhow::Result<DegreesOfFreedom> {
-    bail!("this program was built without `--free`: build it with its default features")
+    anyhow::bail!("this program was built without `--free`: build it with its default features")
 }
 
 #[cfg(feature = "audit")]
@@ -189,116 +263,57 @@ async fn count(
     })
 }
 
-fn answer(plugin: String, probed: &Probed, accept: &[String]) -> Answer {
-    let mut groups: BTreeMap<(FindingKind, String), Group> = BTreeMap::new();
-    for finding in &probed.findings {
-        let title = title(finding);
-        let key = (finding.kind, without_numbers(&title));
-        groups
-            .entry(key)
-            .or_insert_with(|| Group {
-                kind: finding.kind,
-                accepted: accept.iter().any(|words| title.contains(words)),
-                title,
-                count: 0,
-                first: finding.clone(),
-            })
-            .count += 1;
-    }
-    let groups: Vec<Group> = groups.into_values().collect();
-    let suspicious = groups
-        .iter()
-        .any(|group| group.kind != FindingKind::Unread && !group.accepted);
-    Answer {
-        plugin,
-        suspicious,
-        values: probed.values,
-        pinned: probed.pinned,
-        changes: probed.changes,
-        padding: probed.padding,
-        unseen: probed.unseen,
-        groups,
-        more: probed.more,
-        freedom: None,
-    }
-}
-
-/// The first line of a finding.
-fn title(finding: &Finding) -> String {
-    let cells: Vec<String> = finding.cells.iter().map(cell).collect();
-    match finding.kind {
-        FindingKind::Free => format!("{} can be changed alone", cells.join(" and ")),
-        FindingKind::Together => format!("{} can be changed together", cells.join(" and ")),
-        FindingKind::Unread => format!("{} is not zero and nothing reads it", cells.join(" and ")),
-    }
-}
-
-fn cell(found: &FoundCell) -> String {
-    match &found.region {
-        Some(region) => format!(
-            "{} in '{}' +{}",
-            found.cell.name, region.name, region.offset
-        ),
-        None => format!("{} row {}", found.cell.name, found.cell.place.row),
-    }
-}
-
-/// Names of columns keep their numbers, regions and rows lose theirs.
-fn without_numbers(title: &str) -> String {
-    let words = title.split_inclusive(' ').map(|word| {
-        let column = word.starts_with('a') && word.trim_end().len() <= 4;
-        if column {
-            return word.to_owned();
-        }
-        let mut kept = String::new();
-        for character in word.chars() {
-            if !character.is_ascii_digit() {
-                kept.push(character);
-            } else if !kept.ends_with('#') {
-                kept.push('#');
-            }
-        }
-        kept
-    });
-    words.collect()
+/// A finding of the probe as an entry of `groups`.
+fn group(finding: &Finding) -> Option<Value> {
+    let cell = |it: &FoundCell| {
+        json!({
+            "kind": it.kind, "column": it.column, "row": it.row, "public_input": null, "name": format!("a{}", it.column),
+            "region": it.region.as_ref().map(|name| json!({"name": name, "offset": it.offset})),
+        })
+    };
+    let cells = Vec::from_iter(finding.places.first()?.iter().map(cell));
+    Some(json!({
+        "kind": finding.rule, "title": finding.title, "accepted": finding.accepted.is_some(), "count": finding.count,
+        "first": {"kind": finding.rule, "cells": cells, "change": finding.change?, "readers": finding.readers},
+    }))
 }
 
 fn show(answer: &Answer) {
+    let (report, counts) = (&answer.report, answer.report.counts);
     print::line(format_args!(
         "{}: {} changes to {} values; {} more are pinned by a public input or a constant, {} cells are padding",
-        answer.plugin, answer.changes, answer.values, answer.pinned, answer.padding
+        answer.plugin, counts.changes, counts.values, counts.pinned, counts.padding
     ));
-    for group in &answer.groups {
-        let mark = match (group.kind, group.accepted) {
-            (_, true) => "accepted",
-            (FindingKind::Unread, _) => "unread",
-            _ => "SUSPICIOUS",
-        };
-        let row = group
-            .first
-            .cells
-            .first()
-            .map_or(0, |found| found.cell.place.row);
-        print::line(format_args!("{mark}: {}", group.title));
-        print::line(format_args!("  row        {row}"));
-        if group.kind != FindingKind::Unread {
-            print::line(format_args!("  change     {}", group.first.change));
-            print::line(format_args!(
-                "  read by    {}",
-                group.first.readers.join(", ")
-            ));
-        }
-        if group.count > 1 {
-            print::line(format_args!("  and {} more like it", group.count - 1));
-        }
-    }
-    if answer.more > 0 {
-        print::line(format_args!("{} findings are not listed", answer.more));
-    }
-    if answer.unseen > 0 {
+    if !report.free_cells.is_empty() {
+        let regions = report
+            .free_cells
+            .iter()
+            .map(|(region, count)| format!("{count} in '{region}'"));
         print::line(format_args!(
-            "{} values were not reached within the time limit: raise --time",
-            answer.unseen
+            "free cells: {}",
+            print::foreign(Vec::from_iter(regions).join(", "))
+        ));
+    }
+    for note in &report.notes {
+        print::line(format_args!("note: {}", print::foreign(note)));
+    }
+    for finding in &report.findings {
+        let mark = if finding.accepted.is_some() {
+            "accepted"
+        } else {
+            "SUSPICIOUS"
+        };
+        print::line(format_args!("{mark}: {finding}"));
+    }
+    if report.open().any(|it| it.rule != "more_free_cells") {
+        print::line(
+            "To accept a harmless finding, add --accept WORDS --reason TEXT, with words of its first line.",
+        );
+    }
+    if !report.finished {
+        print::line(format_args!(
+            "UNFINISHED: {} values were not reached within the time limit: raise --time, or leave it out",
+            counts.unseen
         ));
     }
     if let Some(freedom) = &answer.freedom {
@@ -312,21 +327,8 @@ fn show(answer: &Answer) {
         ));
     }
     if !answer.suspicious {
-        print::line("nothing suspicious around this witness");
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::without_numbers;
-
-    #[test]
-    fn findings_of_one_column_in_many_rounds_are_one_group() {
-        let (one, two) = ("a3 in 'round 1' +20 can", "a3 in 'round 12' +4 can");
-        assert_eq!(without_numbers(one), without_numbers(two));
-        assert_ne!(
-            without_numbers(one),
-            without_numbers("a2 in 'round 1' +20 can")
+        print::line(
+            "nothing suspicious around these inputs; this search does not find every missing constraint",
         );
     }
 }

@@ -88,7 +88,7 @@ const FOR_EVM: [(&str, &str); 12] = [
         "K, Plugin, Problem, PublicInput, Reading, bn254::Fr}",
     ),
     ("{Fp, ff::", "{bn254::Fr, ff::"),
-    ("{Fp, native}", "{Over, bn254::Fr, native}"),
+    ("sdk::native;", "sdk::{Over, bn254::Fr, native};"),
     ("Fp", "Fr"),
     ("impl Plugin for", "impl Plugin<Fr> for"),
     (

@@ -1,5 +1,6 @@
 //! `aureole plugin test`: runs the author's examples in the real sandbox, prover and verifier.
 
+mod constraints;
 mod native;
 mod streams;
 
@@ -19,6 +20,7 @@ use serde_json::{Value, json};
 use self::native::Comparison;
 use self::streams::Streams;
 use super::accumulator;
+use super::audit::AuditFile;
 use super::check::{Findings, steps};
 use super::examples::{self, Elements, Example, Expectation};
 use super::source::{self, Built, Source};
@@ -33,7 +35,8 @@ use crate::{print, progress};
 /// Examples stand in `examples/*.json` of the crate, or in `aureole-tests.json`. Each has a `name`,
 /// an `input`, perhaps `params`, and `expect`: "proves", {"proves": {NAME: ELEMENT}} or
 /// {"refused": {"code": CODE, "path": POINTER}}. They run as on a node: schemas, sandbox, witness
-/// check, proof, verification. Exits 0 if all came out as expected.
+/// check, proof, verification. Exits 0 if all came out as expected. It also searches briefly for
+/// missing constraints, as `plugin fuzz` does, and warns of what it finds.
 ///
 /// A ported crate is also built natively, and its own key and verifier must accept each proof. That
 /// runs the crate's code outside the sandbox. A public input must not depend on predictable randomness.
@@ -100,6 +103,7 @@ struct Bench {
 pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<ExitCode> {
     let folder = options.source.folder().unwrap_or(&options.examples);
     let examples = examples::read(folder)?;
+    let file = AuditFile::read(folder)?;
     let Source { sdk, chain, .. } = &options.source;
     let build = |folder| source::build(folder, sdk.as_deref(), *chain, Locked::No);
     let built = options.source.folder().map(build).transpose()?;
@@ -127,6 +131,8 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
     let mut warnings = bench.check_public_inputs(streams, &mut outcomes).await;
     warnings.extend(built.iter().flat_map(|built| built.unsound.clone()));
     spinner.finish_and_clear();
+    let (audit, suspicions) = constraints::search(context, &bench, &file).await;
+    let warnings = Vec::from_iter(warnings.into_iter().chain(suspicions));
     let key = match &built {
         None => Some(Comparison::skipped(
             "that needs the folder of a port, not a component's file",
@@ -138,10 +144,14 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
     };
     let good = outcomes.iter().filter(|outcome| outcome.ok).count();
     let ok = good == outcomes.len();
-    let document = json!({"ok": ok, "examples": outcomes, "key": key, "warnings": warnings});
+    let document =
+        json!({"ok": ok, "examples": outcomes, "key": key, "warnings": warnings, "audit": audit});
     print::result(context.output, &document, |_| {
         for (position, outcome) in outcomes.iter().enumerate() {
             bench.print(position, outcome);
+        }
+        for note in audit.iter().flat_map(|report| &report.notes) {
+            print::line(format_args!("note: {}", print::foreign(note)));
         }
         for warning in &warnings {
             print::line(format_args!("warning: {warning}"));
@@ -150,8 +160,9 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
             print::line(&key.detail);
         }
         print::line(format_args!(
-            "{good} of {} examples as expected",
-            outcomes.len()
+            "{good} of {} examples as expected{}",
+            outcomes.len(),
+            audit.as_ref().map_or("", constraints::summary)
         ));
     })?;
     Ok(if ok {

@@ -1,15 +1,7 @@
 //! The circuit under halo2's mock prover, natively: `cargo test`.
 
-use __ident__::{ProductCircuit, ProductPlugin};
-use aureole_audit::{tampered_cells, tampered_public_inputs};
-use aureole_sdk::{Fp, native};
-
-const K: u32 = 4;
-
-fn good() -> (ProductCircuit, Vec<Vec<Fp>>) {
-    let factors = [2, 3, 5].map(Fp::from);
-    (ProductCircuit::new(&factors), vec![vec![Fp::from(30)]])
-}
+use __ident__::ProductPlugin;
+use aureole_sdk::native;
 
 #[test]
 fn factors_pass_under_their_product() {
@@ -29,20 +21,14 @@ fn the_circuit_keeps_the_rules_of_the_platform() {
 #[test]
 fn the_circuit_grows_with_the_number_of_factors() {
     let k = |params| native::check::<ProductPlugin>(params).unwrap().shape().k;
-    assert_eq!(k(r#"{"factors":3}"#), K);
+    assert_eq!(k(r#"{"factors":3}"#), 4);
     assert_eq!(k(r#"{"factors":1000}"#), 10);
 }
 
+// The same search as `aureole plugin fuzz`. It does not find every missing constraint.
 #[test]
-fn no_cell_can_be_changed_alone() {
-    let (circuit, public) = good();
-    assert_eq!(tampered_cells(K, circuit, &public).unwrap(), []);
-}
-
-#[test]
-fn no_public_input_can_be_changed() {
-    let (circuit, public) = good();
-    assert_eq!(tampered_public_inputs(K, &circuit, &public).unwrap(), []);
+fn the_audit_finds_no_missing_constraint() {
+    aureole_audit::audit_examples::<ProductPlugin>().unwrap();
 }
 
 #[test]

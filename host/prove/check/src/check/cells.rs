@@ -3,7 +3,6 @@
 use aureole_ir::{CheckedCircuit, Column, ColumnKind, Witness};
 use rayon::prelude::*;
 
-use super::probe::Spot;
 use super::program::Outcome;
 use crate::{
     Error,
@@ -21,8 +20,6 @@ pub(super) struct Cells<F> {
     instance: Vec<Vec<F>>,
     selectors: Vec<Vec<bool>>,
     selector_rows: Vec<Vec<u32>>,
-    /// An advice cell that counts as random.
-    poisoned: Option<(u32, u32)>,
     /// The rows on which gates and lookups are checked; all if empty.
     looked_at: Option<Vec<bool>>,
 }
@@ -55,7 +52,6 @@ impl<F: Field> Cells<F> {
             instance: values::instance(circuit, &witness.public_inputs)?,
             selectors,
             selector_rows,
-            poisoned: None,
             looked_at: None,
         })
     }
@@ -126,7 +122,7 @@ impl<F: Field> Cells<F> {
 
     /// An advice cell: random in a proof's last rows.
     pub(super) fn advice(&self, column: u32, row: u32) -> Outcome<F> {
-        if row >= self.usable || self.poisoned == Some((column, row)) {
+        if row >= self.usable {
             Outcome::Poison
         } else {
             Outcome::Value(get(&self.advice, column, row))
@@ -193,50 +189,4 @@ fn get<F: Field>(columns: &[Vec<F>], column: u32, row: u32) -> F {
         .get(column as usize)
         .and_then(|column| column.get(row as usize));
     cell.copied().unwrap_or(F::ZERO)
-}
-
-// What a probe needs: cells that can be changed.
-
-impl<F: Field> Cells<F> {
-    /// The same, with all usable rows of the advice written out.
-    pub(super) fn widened(mut self) -> Self {
-        let usable = self.usable as usize;
-        for column in &mut self.advice {
-            column.resize(usable.max(column.len()), F::ZERO);
-        }
-        self
-    }
-
-    /// The same circuit with a witness of no meaning: no constraint holds there by chance.
-    pub(super) fn with_noise(&self) -> Self {
-        let mut noise = self.clone();
-        let mut state = F::from(0x9e37_79b9_7f4a_7c15);
-        let columns = noise.advice.iter_mut().chain(&mut noise.instance);
-        for cell in columns.flatten() {
-            state = state.square() + F::from(7);
-            *cell = state;
-        }
-        noise
-    }
-
-    /// Makes one advice cell random, or none.
-    pub(super) fn poison(&mut self, cell: Option<(u32, u32)>) {
-        self.poisoned = cell;
-    }
-
-    /// A usable advice cell.
-    pub(super) fn spot(&self, spot: Spot) -> F {
-        get(&self.advice, spot.column, spot.row)
-    }
-
-    /// Writes one value into advice cells.
-    pub(super) fn put(&mut self, spots: &[Spot], value: F) {
-        for spot in spots {
-            let cell = self
-                .advice
-                .get_mut(spot.column as usize)
-                .and_then(|column| column.get_mut(spot.row as usize));
-            cell.into_iter().for_each(|cell| *cell = value);
-        }
-    }
 }

@@ -1,6 +1,5 @@
 //! The rows of lookup tables, which may depend on the witness.
 
-use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
 
 use aureole_ir::{ColumnKind, ConstraintSystem, Lookup};
@@ -54,27 +53,6 @@ impl Table {
     }
 }
 
-/// The rows of a computed table that cannot change: each is the only one to hold some input.
-pub(super) fn needed<F: Field>(
-    inputs: &Program<F>,
-    table: &Program<F>,
-    cells: &Cells<F>,
-) -> HashMap<u32, Tuple> {
-    let mut only_row = HashMap::new();
-    for row in 0..cells.usable() {
-        if let Some(entry) = tuple(table, cells, row) {
-            only_row
-                .entry(entry)
-                .and_modify(|only| *only = None)
-                .or_insert(Some(row));
-        }
-    }
-    let wanted = (0..cells.usable()).filter_map(|row| tuple(inputs, cells, row));
-    wanted
-        .filter_map(|input| Some(((*only_row.get(&input)?)?, input)))
-        .collect()
-}
-
 /// Whether the table is the same for every witness.
 pub(super) fn is_fixed(system: &ConstraintSystem, lookup: &Lookup) -> bool {
     let readings = program::readings(system, lookup.computed_table.iter().copied());
@@ -84,7 +62,7 @@ pub(super) fn is_fixed(system: &ConstraintSystem, lookup: &Lookup) -> bool {
 }
 
 /// A program's outputs on a row, unless one is random.
-pub(super) fn tuple<F: Field>(program: &Program<F>, cells: &Cells<F>, row: u32) -> Option<Tuple> {
+fn tuple<F: Field>(program: &Program<F>, cells: &Cells<F>, row: u32) -> Option<Tuple> {
     let mut scratch = program.scratch();
     program.run(cells, row, &mut scratch);
     let values = program.outcomes(&scratch).map(|outcome| match outcome {

@@ -222,3 +222,44 @@ fn a_third_phase_is_refused_by_name() {
         "advice column 2: it belongs to a third phase, and circuits may have two"
     );
 }
+
+#[test]
+fn the_audit_trusts_a_comparison_under_a_challenge_and_reports_its_dropped_copies() {
+    type Plugin = Over<Shuffle, bn254::Fr>;
+    const INPUT: &str = r#"{"hidden": [19, 200, 77, 31], "shown": [31, 77, 19, 200]}"#;
+    aureole_audit::audit::<Plugin>("{}", INPUT).unwrap();
+
+    let (circuit, regions) = (
+        native::check::<Plugin>("{}").unwrap(),
+        native::annotate::<Plugin>("{}").unwrap(),
+    );
+    let (whole, phase) = (circuit.circuit(), || {
+        native::witness::<Plugin>("{}", INPUT).unwrap()
+    });
+    let second = phases::second(&whole.phases().early_placeholders(), phase);
+    let witness = circuit.join_phases(&phase(), &second).unwrap();
+    // The search must also pass where the plugin computes the other order, so it gets no input.
+    let passes = |circuit: Recorded| {
+        let circuit = circuit.check(&Limits::default()).unwrap();
+        let search = aureole_audit::Search::new(&circuit, &regions, &witness);
+        aureole_check::search(&search, &aureole_check::Effort::unbounded())
+            .unwrap()
+            .passes()
+    };
+    assert!(passes(whole.clone()));
+    let is_late = |position: u32| {
+        let column = whole.constraint_system.permutation[position as usize];
+        column.kind == aureole_ir::ColumnKind::Advice
+            && whole.phases().of_column(column.index as usize) == 1
+    };
+    let copies = whole.layout.copies.iter().enumerate();
+    let late = Vec::from_iter(
+        copies.filter(|(_, it)| is_late(it.left_column) && is_late(it.right_column)),
+    );
+    assert!(late.len() > 8);
+    for (index, copy) in late {
+        let mut mutant = whole.clone();
+        mutant.layout.copies.remove(index);
+        assert!(!passes(mutant), "{copy:?}");
+    }
+}

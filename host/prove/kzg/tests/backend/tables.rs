@@ -87,6 +87,15 @@ fn an_entry_moves_with_its_reads_and_only_the_unread_one_is_free() {
     assert_eq!(Vec::from_iter(found), [(FindingKind::Free, 3)]);
     let freedom = aureole_audit::freedom(circuit.circuit(), &witness).unwrap();
     assert_eq!(freedom.directions, 3);
+    let Err(aureole_audit::Failure::Findings(report)) = aureole_audit::audit::<Plugin>("{}", INPUT)
+    else {
+        unreachable!("the unread entry is a finding");
+    };
+    let found = report
+        .findings
+        .iter()
+        .map(|it| (it.count, it.places[0][0].row));
+    assert_eq!(Vec::from_iter(found), [(1, 3)], "{report:?}");
 }
 
 #[test]

@@ -154,13 +154,17 @@ pub(super) fn finish(
         insert(folder, "dependencies", &wrapper)?;
         draft = Draft::prepare(folder)?;
     } else if halo2.needs_circuit_params() {
-        for path in [".aureole-sdk/plugins/sdk\"", ".aureole-sdk/plugins/audit\""] {
-            edit(
-                folder,
-                path,
-                &[path, &features_key(&["circuit-params"])].concat(),
-            )?;
-        }
+        let sdk = ".aureole-sdk/plugins/sdk\"";
+        edit(
+            folder,
+            sdk,
+            &[sdk, &features_key(&["circuit-params"])].concat(),
+        )?;
+        edit(
+            folder,
+            "[\"findings\"]",
+            "[\"findings\", \"circuit-params\"]",
+        )?;
     }
     if let Some(rival) = halo2.rival() {
         print::remark(format_args!(

@@ -1,9 +1,9 @@
-//! The time limit and the progress of a probe.
+//! The time limit and the progress of a search.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// The time limit of a probe, and its progress for other threads.
+/// The time limit of a search, and its progress for other threads.
 #[derive(Debug)]
 pub struct Effort {
     /// `None` for as long as it takes.
@@ -42,15 +42,28 @@ impl Effort {
         (read(&self.done), read(&self.all))
     }
 
-    pub(super) fn begin(&self, values: usize) {
+    pub(crate) fn begin(&self, values: usize) {
         self.all.store(values as u64, Ordering::Relaxed);
     }
 
-    pub(super) fn advance(&self) {
+    pub(crate) fn advance(&self) {
         self.done.fetch_add(1, Ordering::Relaxed);
     }
 
-    pub(super) fn is_over(&self) -> bool {
-        self.until.is_some_and(|until| Instant::now() >= until)
+    /// Fails if the time is over. Only some steps of a loop read the clock, which is slower than most steps.
+    pub(crate) fn check(&self, step: usize) -> Result<(), Stop> {
+        let is_over = || self.until.is_some_and(|until| Instant::now() >= until);
+        match step.is_multiple_of(64) && is_over() {
+            true => Err(Stop::Unfinished),
+            false => Ok(()),
+        }
     }
+}
+
+/// Why a search ends early.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Stop {
+    Unfinished,
+    /// The circuit or the witness lacks this.
+    Missing(&'static str),
 }

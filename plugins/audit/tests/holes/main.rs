@@ -5,6 +5,9 @@
     reason = "a test that cannot set up should stop at once"
 )]
 
+mod chain;
+mod findings;
+
 use aureole_audit::{AuditError, FreedomError, freedom, tampered_cells, tampered_public_inputs};
 use aureole_sdk::{K, PublicInput, ir, record};
 use halo2_proofs::{
