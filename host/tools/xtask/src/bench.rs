@@ -242,6 +242,8 @@ fn build_peers(workspace: &Path) -> anyhow::Result<()> {
     cargo.args([
         "build",
         "--release",
+        // `voting-circuits` asks for a newer Rust than it needs.
+        "--ignore-rust-version",
         "--manifest-path",
         "tests/bench/peers/Cargo.toml",
     ]);

@@ -1,5 +1,7 @@
 //! The circuit of an Orchard Action, from the crate `orchard`.
 
+use std::cell::Cell;
+
 use anyhow::{Context as _, anyhow};
 use aureole_ir::{Circuit, PublicInput, Witness};
 use aureole_prover::{Backend, JobWitness, ProofJob};
@@ -20,15 +22,24 @@ use pasta_curves::{Fp, arithmetic::CurveAffine as _, pallas};
 
 use crate::cases::checked;
 
-const VERSION: OrchardCircuitVersion = OrchardCircuitVersion::FixedPostNu6_2;
+pub const VERSION: OrchardCircuitVersion = OrchardCircuitVersion::FixedPostNu6_2;
 
 /// An Action that spends one note into another: its circuit, and its public inputs in both forms.
-fn action(seed: u8) -> Option<(circuit::Circuit, Instance, Vec<Fp>)> {
-    let key = FullViewingKey::from(&SpendingKey::from_bytes([seed; 32]).into_option()?);
+pub fn action(
+    seed: u8,
+    version: OrchardCircuitVersion,
+) -> Option<(circuit::Circuit, Instance, Vec<Fp>)> {
+    // As in a wallet, no two secrets are equal.
+    let state = Cell::new(Fp::from(u64::from(seed) + 2));
+    let fresh = || {
+        state.update(|state| (0..9).fold(state, |it, _| it * it + Fp::from(7)));
+        state.get().to_repr()
+    };
+    let key = FullViewingKey::from(&SpendingKey::from_bytes(fresh()).into_option()?);
     let note = |value, rho: [u8; 32]| {
         let rho = Rho::from_bytes(&rho).into_option()?;
-        let seed = RandomSeed::from_bytes([seed; 32], &rho).into_option()?;
-        let recipient = key.address_at(0_u32, Scope::External);
+        let seed = RandomSeed::from_bytes(fresh(), &rho).into_option()?;
+        let recipient = key.address_at(value as u32, Scope::External);
         Note::from_parts(
             recipient,
             NoteValue::from_raw(value),
@@ -38,16 +49,17 @@ fn action(seed: u8) -> Option<(circuit::Circuit, Instance, Vec<Fp>)> {
         )
         .into_option()
     };
-    let spent = note(1000, [seed; 32])?;
+    let spent = note(1000, fresh())?;
     let nullifier = spent.nullifier(&key);
     let output = note(900, nullifier.to_bytes())?;
     let [spent_commitment, commitment] =
         [spent, output].map(|note| ExtractedNoteCommitment::from(note.commitment()));
-    let path = MerklePath::from_parts(0x5a5a_5a5a, [MerkleHashOrchard::from_cmx(&commitment); 32]);
+    let siblings = (0..32).flat_map(|_| MerkleHashOrchard::from_bytes(&fresh()).into_option());
+    let path = MerklePath::from_parts(0x5a5a_5a5a, Vec::from_iter(siblings).try_into().ok()?);
     let anchor = path.root(spent_commitment);
     let (alpha, trapdoor) = (
-        pallas::Scalar::from_repr([seed; 32]),
-        ValueCommitTrapdoor::from_bytes([seed; 32]),
+        pallas::Scalar::from_repr(fresh()),
+        ValueCommitTrapdoor::from_bytes(fresh()),
     );
     let (alpha, trapdoor) = (alpha.into_option()?, trapdoor.into_option()?);
     let value = ValueCommitment::derive(spent.value() - output.value(), trapdoor.clone());
@@ -87,16 +99,16 @@ fn action(seed: u8) -> Option<(circuit::Circuit, Instance, Vec<Fp>)> {
             output,
             alpha,
             trapdoor,
-            VERSION,
+            version,
         )?,
         Instance::from_parts(anchor, value, nullifier, randomised, commitment, flags)?,
         values,
     ))
 }
 
-/// The circuit, and the witness that follows from a seed below 64.
+/// The circuit, and the witness that follows from a seed.
 pub fn recorded(seed: u8) -> anyhow::Result<(Circuit, Witness)> {
-    let (action, _, values) = action(seed).context("the seed gives no Action")?;
+    let (action, _, values) = action(seed, VERSION).context("the seed gives no Action")?;
     let circuit = record::circuit(
         &action,
         K::Fixed(11),
@@ -113,7 +125,7 @@ pub fn check_bundle(backend: &dyn Backend) -> anyhow::Result<()> {
     let proof = Proof::new(backend.create_proof(&checked(circuit)?, job)?.bytes);
     let mut instances: Vec<_> = [1, 2]
         .into_iter()
-        .filter_map(action)
+        .filter_map(|seed| action(seed, VERSION))
         .map(|(_, instance, _)| instance)
         .collect();
     let key = VerifyingKey::build(VERSION);

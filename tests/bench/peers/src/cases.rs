@@ -13,6 +13,9 @@ use halo2_base::gates::circuit::CircuitBuilderStage;
 
 use crate::action;
 
+/// The input of the circuits of halo2-base.
+pub const SECRET: u64 = 7;
+
 /// A row of the table.
 pub struct Case {
     /// Its name on the command line.
@@ -50,7 +53,9 @@ pub const CASES: [Case; 9] = [
     case("wide", "wide, with lookups", [1, 3], || {
         Ok(Plan::wide(14).record())
     }),
-    case("sha256", "SHA-256 of 55 blocks", [1, 1], sha256::recorded),
+    case("sha256", "SHA-256 of 55 blocks", [1, 1], || {
+        sha256::recorded(55)
+    }),
     case("hashes-12", "halo2-base: 8 hashes", [1, 5], || {
         base(Work::Hashes, 12, 8)
     }),
@@ -79,8 +84,8 @@ fn merkle(depth: u32) -> anyhow::Result<(Circuit, Witness)> {
     ))
 }
 
-fn base(work: Work, k: u32, hashes: usize) -> anyhow::Result<(Circuit, Witness)> {
-    let built = || work.sized(CircuitBuilderStage::Mock, 7, k, hashes);
+pub fn base(work: Work, k: u32, hashes: usize) -> anyhow::Result<(Circuit, Witness)> {
+    let built = || work.sized(CircuitBuilderStage::Mock, SECRET, k, hashes);
     let result = from_axiom(*built().assigned_instances[0][0].value());
     let circuit = record::circuit_over(
         &Axiom::new(built()),

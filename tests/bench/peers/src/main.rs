@@ -5,6 +5,7 @@
 
 mod action;
 mod cases;
+mod mutants;
 mod side;
 
 use std::path::Path;
@@ -44,6 +45,7 @@ fn main() -> anyhow::Result<()> {
         [author, depth, k] if author == "author" => {
             return side::serve_loops(depth.parse()?, k.parse()?);
         }
+        [verb, seed] if verb == "mutants" => return mutants::run(folder, seed.parse()?),
         [] => CASES.iter().collect(),
         names => names.iter().map(named).collect::<Result<_, _>>()?,
     };

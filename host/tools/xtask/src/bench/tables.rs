@@ -54,6 +54,12 @@ pub(super) enum Table {
     Sandbox,
     /// A first and a warm task of a large circuit, compared with upstream halo2
     Task,
+    /// How many dropped constraints `aureole plugin fuzz` reports, its false alarms, and its time
+    Mutants {
+        /// Chooses the constraints
+        #[arg(long, default_value_t = 1)]
+        seed: u64,
+    },
     /// Time and memory of large circuits through a node, compared with upstream halo2; needs 16 GiB
     Large {
         /// Measure only these rows of tests/bench/large/README.md, and write no page
@@ -63,7 +69,7 @@ pub(super) enum Table {
 
 impl Table {
     /// `midnight` comes before `browser`, which uses its keys.
-    pub(super) fn all() -> [Self; 11] {
+    pub(super) fn all() -> [Self; 12] {
         let midnight = Self::Midnight {
             rounds: MIDNIGHT_ROUNDS,
             circuits: Vec::new(),
@@ -82,6 +88,7 @@ impl Table {
             },
             Self::Sandbox,
             Self::Task,
+            Self::Mutants { seed: 1 },
             large,
         ]
     }
@@ -114,6 +121,7 @@ impl Table {
             Self::Verify { .. } => ("verify", "docs/verifying-on-a-node.md", targets::VERIFY),
             Self::Sandbox => ("sandbox", provers::PAGE, targets::SANDBOX),
             Self::Task => ("task", provers::PAGE, targets::TASK),
+            Self::Mutants { .. } => ("mutants", "docs/audit.md", targets::MUTANTS),
             Self::Large { .. } => ("large", provers::PAGE, &[]),
         }
     }
@@ -155,6 +163,10 @@ impl Table {
             Self::Browser => browser::program(workspace, setup)?,
             Self::OrdinaryPage => browser::ordinary_page(workspace, setup)?,
             Self::Sandbox | Self::Task => large(&[self.place().0.to_owned()])?,
+            Self::Mutants { seed } => {
+                super::build_peers(workspace)?;
+                command(super::PEERS, &["mutants", &seed.to_string()], &[])
+            }
             Self::Large { rows } => large(rows)?,
         })
     }

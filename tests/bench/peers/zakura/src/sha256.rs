@@ -9,17 +9,15 @@ use pasta_curves::Fp;
 
 use crate::{K, sdk::record};
 
-/// Nearly as many as 2^17 rows hold.
-const BLOCKS: usize = 55;
-
-struct Hash;
+/// The hash of so many blocks. 2^17 rows hold a few more than 55.
+struct Hash(usize);
 
 impl Circuit<Fp> for Hash {
     type Config = Table16Config;
     type FloorPlanner = SimpleFloorPlanner;
 
     fn without_witnesses(&self) -> Self {
-        Self
+        Self(self.0)
     }
 
     fn configure(system: &mut ConstraintSystem<Fp>) -> Table16Config {
@@ -32,15 +30,24 @@ impl Circuit<Fp> for Hash {
         mut layouter: impl Layouter<Fp>,
     ) -> Result<(), Error> {
         Table16Chip::load(config.clone(), &mut layouter)?;
-        let word = |index: usize| BlockWord(Value::known((index as u32).wrapping_mul(0x9e37_79b9)));
-        let message: Vec<_> = (0..BLOCKS * BLOCK_SIZE).map(word).collect();
+        let message = Vec::from_iter(message(self.0).map(|word| BlockWord(Value::known(word))));
         Sha256::digest(Table16Chip::construct(config), layouter, &message).map(drop)
     }
 }
 
+/// The words that are hashed.
+pub fn message(blocks: usize) -> impl Iterator<Item = u32> {
+    (0..blocks * BLOCK_SIZE).map(|index| (index as u32).wrapping_mul(0x9e37_79b9))
+}
+
 /// The circuit and its witness.
-pub fn recorded() -> anyhow::Result<(aureole_ir::Circuit, aureole_ir::Witness)> {
-    let circuit = record::circuit(&Hash, K::Fixed(17), Vec::new())?;
-    let witness = record::witness(&Hash, &circuit, &[])?;
+pub fn recorded(blocks: usize) -> anyhow::Result<(aureole_ir::Circuit, aureole_ir::Witness)> {
+    let circuit = record::circuit(&Hash(blocks), K::Fixed(17), Vec::new())?;
+    let witness = record::witness(&Hash(blocks), &circuit, &[])?;
     Ok((circuit, witness))
+}
+
+/// The circuit's regions.
+pub fn regions(blocks: usize) -> anyhow::Result<aureole_ir::Annotations> {
+    Ok(record::annotations(&Hash(blocks))?)
 }

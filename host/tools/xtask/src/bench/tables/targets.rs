@@ -290,3 +290,55 @@ pub(super) const TASK: &[Promise] = &[promise(
     Way::After,
     Target::AtMost(0.5),
 )];
+
+pub(super) const MUTANTS: &[Promise] = &[
+    promise(
+        "mutants",
+        "/reported",
+        "mutants of the first three circuits that are reported, %",
+        Way::Alone,
+        Target::AtLeast(65.0),
+    ),
+    promise(
+        "mutants",
+        "/copies",
+        "the same for dropped copies",
+        Way::Alone,
+        Target::AtLeast(85.0),
+    ),
+    promise(
+        "mutants",
+        "/with_file",
+        "the same for all, with `audit.toml`",
+        Way::Alone,
+        Target::AtLeast(85.0),
+    ),
+    promise(
+        "mutants",
+        "/bundled",
+        "findings in the first-party plugins",
+        Way::Alone,
+        Target::AtMost(0.0),
+    ),
+    promise(
+        "mutants",
+        "/action",
+        "findings in Action",
+        Way::Alone,
+        Target::AtMost(7.0),
+    ),
+    promise(
+        "mutants",
+        "/ecdsa",
+        "findings in ECDSA",
+        Way::Alone,
+        Target::AtMost(20.0),
+    ),
+    promise(
+        "mutants",
+        "/time",
+        "the rules' time / a proof's; highest of four",
+        Way::Turns,
+        Target::AtMost(1.0),
+    ),
+];
