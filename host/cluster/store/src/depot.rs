@@ -2,11 +2,11 @@
 //!
 //! ```text
 //! DIR/lock          held while a process has the depot open
-//! DIR/tmp/          files being written; emptied when the depot is opened
+//! DIR/tmp/          files being written; moved or removed when the depot is opened
 //! DIR/blobs/ab/cd.. a blob; the name is its digest in hex, the first byte a folder
 //! ```
 //!
-//! When `put` returns, the data is on disk: file and folder were fsynced. `get` checks the digest
+//! When `put` returns, the data is on disk, as `durable.rs` describes. `get` checks the digest
 //! of the data. Storing an existing blob again checks it, replaces it if it is damaged, and renews
 //! its age, because only old blobs are collected.
 //!
@@ -101,6 +101,8 @@ impl Depot {
                 return Err(failed("lock", &lock_path)(source));
             }
         }
+        durable::recover(&temp, |digest, _| blob_path(&blobs, digest))
+            .map_err(failed("recover the files in", &temp))?;
         let swept = durable::sweep(&temp).map_err(failed("clean", &temp))?;
         if swept > 0 {
             tracing::info!(files = swept, "removed half-written files from the depot");
@@ -210,9 +212,7 @@ impl Depot {
 
 impl Inner {
     fn path(&self, digest: &Digest) -> PathBuf {
-        let name = hex::encode(digest.as_bytes());
-        let (folder, file) = name.split_at(2);
-        self.blobs.join(folder).join(file)
+        blob_path(&self.blobs, digest)
     }
 
     fn put(&self, bytes: &[u8]) -> Result<Digest, DepotError> {
@@ -226,8 +226,8 @@ impl Inner {
             return Ok(digest);
         }
         self.room.admit(bytes.len() as u64)?;
-        let temp =
-            durable::write_temp(&self.temp, bytes).map_err(failed("write into", &self.temp))?;
+        let temp = durable::stage(&self.temp, &digest, "", bytes)
+            .map_err(failed("write into", &self.temp))?;
         self.rename(temp, &digest)?;
         Ok(digest)
     }
@@ -235,19 +235,16 @@ impl Inner {
     /// Gives a synced temporary file its name, unless a good blob has it already.
     fn keep(&self, temp: TempFile, digest: &Digest) -> Result<(), DepotError> {
         if self.already_there(digest)? {
-            Ok(())
-        } else {
-            self.rename(temp, digest)
+            return Ok(());
         }
+        let path = self.rename(temp, digest)?;
+        durable::sync_parent(&path).map_err(failed("sync", &path))
     }
 
-    fn rename(&self, temp: TempFile, digest: &Digest) -> Result<(), DepotError> {
-        let path = self.path(digest);
-        {
-            let _names = self.names();
-            temp.rename(&path).map_err(failed("write", &path))?;
-        }
-        durable::sync_parent(&path).map_err(failed("sync", &path))
+    fn rename(&self, temp: TempFile, digest: &Digest) -> Result<PathBuf, DepotError> {
+        let (path, _names) = (self.path(digest), self.names());
+        temp.rename(&path).map_err(failed("write", &path))?;
+        Ok(path)
     }
 
     fn names(&self) -> MutexGuard<'_, ()> {
@@ -301,6 +298,12 @@ impl Inner {
         }
         Ok(bytes)
     }
+}
+
+fn blob_path(blobs: &Path, digest: &Digest) -> PathBuf {
+    let name = hex::encode(digest.as_bytes());
+    let (folder, file) = name.split_at(2);
+    blobs.join(folder).join(file)
 }
 
 /// Removes a file durably; returns whether it was there.

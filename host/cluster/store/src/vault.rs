@@ -123,6 +123,8 @@ impl InputVault {
         for folder in [dir, &keys, &temp] {
             durable::create_folder(folder).map_err(failed("create", folder))?;
         }
+        durable::recover(&temp, |_, name| keys.join(name))
+            .map_err(failed("recover the files in", &temp))?;
         durable::sweep(&temp).map_err(failed("clean", &temp))?;
         Ok(Self {
             inner: Arc::new(Inner { keys, temp }),
@@ -146,16 +148,16 @@ impl InputVault {
     /// # Errors
     /// [`VaultError::OtherKey`], [`VaultError::BadKey`], [`VaultError::Io`].
     pub fn put(&self, task: TaskId, input: &Digest, key: &InputKey) -> Result<(), VaultError> {
-        let temp = durable::write_temp(&self.inner.temp, key.expose())
-            .map_err(failed("write into", &self.inner.temp))?;
-        let path = self.inner.path(task, input);
-        if temp.link(&path).map_err(failed("write", &path))? {
-            return Ok(());
-        }
         match self.key(task, input)? {
-            Some(stored) if stored.expose() == key.expose() => Ok(()),
-            _ => Err(VaultError::OtherKey { task }),
+            Some(stored) if stored.expose() == key.expose() => return Ok(()),
+            Some(_) => return Err(VaultError::OtherKey { task }),
+            None => {}
         }
+        let (folder, path) = (&self.inner.temp, self.inner.path(task, input));
+        let (digest, name) = (Digest::of(key.expose()), file_name(task, input));
+        let staged = durable::stage(folder, &digest, &name, key.expose())
+            .map_err(failed("write into", folder))?;
+        staged.rename(&path).map_err(failed("write", &path))
     }
 
     /// The key of a task's sealed input; `None` once it is destroyed, or if it never was here.
@@ -238,8 +240,12 @@ impl InputVault {
 
 impl Inner {
     fn path(&self, task: TaskId, input: &Digest) -> PathBuf {
-        self.keys.join(format!("{task}.{input}"))
+        self.keys.join(file_name(task, input))
     }
+}
+
+fn file_name(task: TaskId, input: &Digest) -> String {
+    format!("{task}.{input}")
 }
 
 // === impl InputKey ===

@@ -109,6 +109,19 @@ async fn what_a_crash_left_half_written_is_swept_at_the_next_start() {
 }
 
 #[tokio::test]
+async fn a_stored_blob_whose_move_a_power_cut_undid_is_there_again_and_a_torn_one_is_not() {
+    let (dir, depot) = depot();
+    drop(depot);
+    let (whole, torn) = (Digest::of(b"whole"), Digest::of(b"torn"));
+    fs::write(dir.path().join(format!("tmp/1234-0~{whole}~")), b"whole").unwrap();
+    fs::write(dir.path().join(format!("tmp/1234-1~{torn}~")), [0; 4]).unwrap();
+    let depot = Depot::open(dir.path()).unwrap();
+    assert_eq!(depot.get(&whole, 5).await.unwrap(), b"whole"[..]);
+    assert!(!depot.contains(&torn).await.unwrap());
+    assert_eq!(temporary_files(&dir), 0);
+}
+
+#[tokio::test]
 async fn a_blob_larger_than_asked_for_is_refused() {
     let (_dir, depot) = depot();
     let digest = depot.put(b"bytes".to_vec()).await.unwrap();

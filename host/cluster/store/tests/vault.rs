@@ -176,3 +176,30 @@ fn a_folder_that_cannot_be_made_is_named() {
         "{error}"
     );
 }
+
+#[test]
+fn a_stored_key_whose_move_a_power_cut_undid_is_there_again_and_a_torn_one_is_not() {
+    for is_torn in [false, true] {
+        let (dir, vault) = vault();
+        let Sealed { digest, key, .. } = sealed(&vault, task(1));
+        let staged = format!(
+            "tmp/1234-0~{}~{}.{digest}",
+            Digest::of(key.expose()),
+            task(1)
+        );
+        let staged = dir.path().join(staged);
+        fs::rename(key_file(&dir, task(1), &digest), &staged).unwrap();
+        if is_torn {
+            fs::write(&staged, [0; 32]).unwrap();
+        }
+        let found = InputVault::open(dir.path())
+            .unwrap()
+            .key(task(1), &digest)
+            .unwrap();
+        assert_eq!(
+            found.map(|it| *it.expose()),
+            (!is_torn).then_some(*key.expose())
+        );
+        assert!(!staged.exists());
+    }
+}
