@@ -46,7 +46,7 @@ pub(crate) use verifying::GatewayVerifier;
 
 use self::probe::LeaderProbe;
 use self::remote::Remote;
-use self::retries::{Retries, Wait};
+use self::retries::{Retries, Wait, travel_time};
 use crate::desk::Desk;
 use crate::first_party::{Pending, list_unprepared};
 use crate::health;
@@ -149,7 +149,8 @@ impl Relay {
     {
         let asked = verb.wait().copied();
         let wait = Wait::new(asked.unwrap_or_default());
-        let mut retries = Retries::new(asked.unwrap_or(V::TAKES));
+        let travels = verb.input().map_or(Duration::ZERO, travel_time);
+        let mut retries = Retries::new(asked.unwrap_or(V::TAKES + travels));
         loop {
             let mut again = verb.clone();
             if let Some(left) = again.wait() {

@@ -99,6 +99,11 @@ pub trait Verb<By = Caller>: Clone + Serialize + Send + Sync + 'static {
         None
     }
 
+    /// Returns the input of a submission, which the leader must pass on to the other members.
+    fn input(&self) -> Option<&serde_json::Value> {
+        None
+    }
+
     /// Returns the plugin that the verb names, if it names one.
     fn plugin(&self) -> Option<&aureole_api::rest::PluginRef> {
         None

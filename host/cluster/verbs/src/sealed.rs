@@ -67,6 +67,10 @@ impl Verb for SubmitSealed {
     type Answer = Task;
     const NAME: &'static str = "submit_sealed";
     const ROLES: Roles = USERS;
+
+    fn input(&self) -> Option<&Value> {
+        self.submission.input()
+    }
 }
 
 impl Verb for OpenProof {

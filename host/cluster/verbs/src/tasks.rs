@@ -176,6 +176,10 @@ impl Verb for SubmitTask {
     const NAME: &'static str = "submit";
     const ROLES: Roles = USERS;
 
+    fn input(&self) -> Option<&Value> {
+        Some(&self.input)
+    }
+
     fn plugin(&self) -> Option<&PluginRef> {
         match &self.target {
             Target::Plugin { plugin, .. } => Some(plugin),

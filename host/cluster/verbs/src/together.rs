@@ -25,6 +25,10 @@ impl Verb for SubmitTogether {
     type Answer = Task;
     const NAME: &'static str = "submit_together";
     const ROLES: Roles = USERS;
+
+    fn input(&self) -> Option<&serde_json::Value> {
+        self.0.input()
+    }
 }
 
 impl Verb for PutTogetherCircuit {

@@ -34,12 +34,19 @@ const BLOB_BYTES_MAX: usize = 512 << 20;
 const KEEPALIVE: Duration = Duration::from_secs(1);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// A request above this size has a second connection. It would delay the first one's pings beyond their timeout on a
+/// line of 1 Mbit/s, and all small requests with them.
+const BULK_BYTES: usize = 256 << 10;
+
 /// Calls coordinators' desks.
 pub(super) struct Remote {
     transport: Transport,
     search: LeaderSearch,
-    desks: Mutex<BTreeMap<String, DeskClient<Channel>>>,
+    /// By address, and by whether the connection is for large requests.
+    desks: Mutex<Desks>,
 }
+
+type Desks = BTreeMap<(String, bool), DeskClient<Channel>>;
 
 // === impl Remote ===
 
@@ -90,7 +97,7 @@ impl Remote {
         call: v1::VerbCall,
         left: Duration,
     ) -> Result<WireAnswer, RelayError> {
-        let mut client = self.desk(address)?;
+        let mut client = self.desk(address, call.arguments.len())?;
         let call = with_deadline(call, left);
         let reply = async { client.call(call).await.map(Response::into_inner) };
         answer(self.within(address, left, reply).await?)
@@ -116,7 +123,7 @@ impl Remote {
         });
         let parts = caller.into_iter().chain(signature).chain(chunks).map(part);
         let parts = with_deadline(futures::stream::iter(parts), left);
-        let mut client = self.desk(address)?;
+        let mut client = self.desk(address, upload.component.len())?;
         let reply = async { client.upload(parts).await.map(Response::into_inner) };
         answer(self.within(address, left, reply).await?)
     }
@@ -128,7 +135,7 @@ impl Remote {
         call: v1::VerbCall,
         left: Duration,
     ) -> Result<WireAnswer, RelayError> {
-        let mut client = self.desk(address)?;
+        let mut client = self.desk(address, call.arguments.len())?;
         let call = with_deadline(call, left);
         let fetched = async {
             let mut parts = client.fetch(call).await?.into_inner();
@@ -184,7 +191,7 @@ impl Remote {
                 let redirect = Redirect::of(&status);
                 if redirect.is_none() {
                     // Drop the failed connection, so that the next try reconnects.
-                    self.lock().remove(address);
+                    self.lock().retain(|(to, _), _| to != address);
                 }
                 self.search.doubt(address, redirect);
                 let why = explain(&status).unwrap_or_else(|| status.message().to_owned());
@@ -193,12 +200,20 @@ impl Remote {
         }
     }
 
-    fn desk(&self, address: &str) -> Result<DeskClient<Channel>, RelayError> {
-        let mut desks = self.lock();
-        if let Some(desk) = desks.get(address) {
+    /// Returns a client for a request of so many bytes.
+    fn desk(&self, address: &str, bytes: usize) -> Result<DeskClient<Channel>, RelayError> {
+        let (mut desks, key) = (self.lock(), (address.to_owned(), bytes > BULK_BYTES));
+        if let Some(desk) = desks.get(&key) {
             return Ok(desk.clone());
         }
-        let endpoint = self.transport.endpoint(address).map_err(|error| {
+        let endpoint = match key.1 {
+            true => Transport::Bulk(Box::new(self.transport.clone())).endpoint(address),
+            false => self.transport.endpoint(address).map(|it| {
+                it.http2_keep_alive_interval(KEEPALIVE)
+                    .keep_alive_timeout(KEEPALIVE_TIMEOUT)
+            }),
+        };
+        let endpoint = endpoint.map_err(|error| {
             self.search.doubt(address, None);
             RelayError::NoLeader(error.to_string())
         })?;
@@ -206,17 +221,14 @@ impl Remote {
         if desks.len() >= 2 * COORDINATORS_MAX {
             desks.clear();
         }
-        let endpoint = endpoint
-            .http2_keep_alive_interval(KEEPALIVE)
-            .keep_alive_timeout(KEEPALIVE_TIMEOUT);
         let desk = DeskClient::new(lazy_channel(&endpoint))
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
-        desks.insert(address.to_owned(), desk.clone());
+        desks.insert(key, desk.clone());
         Ok(desk)
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, DeskClient<Channel>>> {
+    fn lock(&self) -> MutexGuard<'_, Desks> {
         self.desks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

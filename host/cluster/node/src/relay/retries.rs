@@ -6,8 +6,10 @@
 
 use std::time::{Duration, Instant};
 
+use aureole_store::unseen_time;
 use aureole_verbs::LONG;
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
+use serde_json::Value;
 
 /// How long a request waits for a new leader after it lost one or found none. An election takes
 /// about a second, and a refused client retries anyway.
@@ -89,6 +91,25 @@ impl Retries {
         let search = *self.search.get_or_insert(now + LEADER_WAIT);
         let wait = self.waits.next().unwrap_or(PAUSE_MAX);
         (now + wait < search.min(self.until)).then_some(wait)
+    }
+}
+
+/// What an input adds to its submission's time limit. A gateway sees no progress while the input travels to the leader
+/// and on to the other members.
+pub(super) fn travel_time(input: &Value) -> Duration {
+    unseen_time(json_bytes(input) as u64)
+}
+
+/// Estimates the length of a value's text.
+fn json_bytes(value: &Value) -> usize {
+    match value {
+        Value::String(text) => text.len() + 3,
+        Value::Array(items) => items.iter().map(json_bytes).sum(),
+        Value::Object(fields) => fields
+            .iter()
+            .map(|(name, it)| name.len() + 3 + json_bytes(it))
+            .sum(),
+        _ => 4,
     }
 }
 
