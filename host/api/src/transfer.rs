@@ -14,7 +14,7 @@ use futures::{Stream, StreamExt as _, future};
 use tonic::metadata::MetadataValue;
 use tonic::{Code, Status, Streaming};
 
-use crate::internal::v1::{BlobChunk, BlobHead, PutBlobRequest};
+use crate::internal::v1::{BlobChunk, BlobHead, PutBlobRequest, PutPartRequest};
 
 /// Bytes in one message: a quarter of a second at 2 Mbit/s, so that a slow link does not look silent.
 pub const CHUNK_BYTES: usize = 64 << 10;
@@ -90,6 +90,24 @@ pub fn put_parts(
     PutMessages(stream::iter([head]).chain(rest).boxed())
 }
 
+/// The request that sends one part of an upload.
+#[must_use]
+pub fn put_part(
+    upload: &[u8],
+    digest: &[u8; 32],
+    total: u64,
+    offset: u64,
+    bytes: Bytes,
+) -> PutPartRequest {
+    let digest = digest.to_vec();
+    PutPartRequest {
+        upload: upload.to_vec(),
+        head: Some(BlobHead { digest, total }),
+        offset,
+        bytes,
+    }
+}
+
 /// The messages that send a part of a blob. There is at least one, which carries the total length.
 pub fn chunks(
     total: u64,
@@ -109,7 +127,14 @@ pub async fn read_head(
     max: u64,
 ) -> Result<BlobHead, Status> {
     let first = stream.message().await?;
-    let head = first.and_then(|first| first.head);
+    checked_head(first.and_then(|first| first.head), max)
+}
+
+/// Checks the head of an incoming blob.
+///
+/// # Errors
+/// As [`read_head`].
+pub fn checked_head(head: Option<BlobHead>, max: u64) -> Result<BlobHead, Status> {
     let head =
         head.ok_or_else(|| Status::invalid_argument("the blob's first message has no head"))?;
     if head.total > max {
@@ -125,12 +150,12 @@ pub async fn read_head(
 /// # Errors
 /// `INVALID_ARGUMENT` if there are fewer or more than announced, and the stream's own.
 pub async fn read_body(
-    stream: &mut Streaming<PutBlobRequest>,
+    stream: &mut (impl Stream<Item = Result<PutBlobRequest, Status>> + Unpin),
     head: BlobHead,
 ) -> Result<Upload, Status> {
     let BlobHead { digest, total } = head;
     let mut bytes = BytesMut::new();
-    while let Some(message) = stream.message().await? {
+    while let Some(message) = stream.next().await.transpose()? {
         if (bytes.len() + message.bytes.len()) as u64 > total {
             return Err(Status::invalid_argument(
                 "the blob is longer than announced",

@@ -31,6 +31,7 @@ mod references;
 mod replicated;
 mod service;
 mod spread;
+mod uploads;
 
 pub use client::PeerError;
 pub use collect::{
@@ -49,3 +50,4 @@ pub use peers::{Links, Membership, Peers};
 pub use references::references;
 pub use replicated::Replicated;
 pub use service::{BlobsService, ReplicasService};
+pub use uploads::UploadsService;

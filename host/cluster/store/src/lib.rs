@@ -28,6 +28,7 @@ mod pull;
 mod secret;
 mod silence;
 mod tiles;
+mod upload;
 mod vault;
 
 #[cfg(feature = "services")]
@@ -57,6 +58,7 @@ pub use pull::{Holder, HolderError, Part, pull, pull_to_disk};
 pub use secret::Secret;
 pub use silence::{IdleTimer, Watched};
 pub use tiles::{Backfill, TileFolder, TileLog, TileLogError, Upkeep};
+pub use upload::Upload;
 pub use vault::{
     InputKey, InputVault, KeyInfo, Sealed, VaultError, open_input, seal_input, seal_with,
 };

@@ -112,6 +112,15 @@ pub(crate) const CHECKED_BLOBS_MAX: usize = 1024;
 /// enough that one that fails costs little and four holders share a component.
 pub const PART_BYTES: u64 = 1 << 20;
 
+/// How long a part of an upload should occupy the link. Raft's heartbeats wait behind it, and tolerate twice as much.
+pub(crate) const UPLOAD_PART_TIME: std::time::Duration = std::time::Duration::from_millis(200);
+
+/// The first and smallest part of an upload: an eighth of a second at 1 Mbit/s.
+pub(crate) const UPLOAD_PART_BYTES_MIN: u64 = 16 << 10;
+
+/// How many times larger a part may be than the one before: on a fast link, the fourth has the full size.
+pub(crate) const UPLOAD_PART_GROWTH: f64 = 4.0;
+
 /// Parts of one blob under way at a time: enough to fill a link of a gigabit at 30 ms.
 pub(crate) const PARTS_AT_ONCE: usize = 4;
 

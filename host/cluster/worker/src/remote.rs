@@ -28,10 +28,10 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_api::transfer::{CHUNK_BYTES, PutMessages, put_messages, put_parts};
+use aureole_api::transfer::CHUNK_BYTES;
 use aureole_store::{
     BLOB_BYTES_MAX, BlobFile, BlobSource, Blobs, DepotError, Digest, Holder, SMALL_BLOB_BYTES_MAX,
-    pull, pull_to_disk, unseen_time,
+    Upload, pull, pull_to_disk,
 };
 use aureole_telemetry::WorkerMeters;
 use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
@@ -135,22 +135,18 @@ impl RemoteBlobs {
         self.inner.cache.bytes()
     }
 
-    /// Stores a blob of this length at the coordinators, with retries.
-    async fn send(
-        &self,
-        digest: &Digest,
-        bytes: u64,
-        messages: impl Fn() -> PutMessages,
-    ) -> Result<(), DepotError> {
-        // A blob travels twice: to one coordinator, and from there to the others.
-        let more_time = 2 * unseen_time(bytes);
+    /// Stores a blob at the coordinators, with retries.
+    async fn send(&self, upload: Upload) -> Result<(), DepotError> {
         // A proof is too small to fill a link, and should not wait behind other tasks' inputs.
-        let _permit = match bytes > CHUNK_BYTES as u64 {
+        let _permit = match upload.total > CHUNK_BYTES as u64 {
             true => self.inner.transfers.acquire().await.ok(),
             false => None,
         };
-        let mut budget = self.inner.retry_budget();
-        while let Err(error) = self.put_once(digest, &messages, more_time).await {
+        let (mut budget, mut progress) = (self.inner.retry_budget(), 0);
+        while let Err(error) = self.put_once(&upload).await {
+            if upload.progress() > progress {
+                (budget, progress) = (self.inner.retry_budget(), upload.progress());
+            }
             budget.wait(error).await?;
         }
         Ok(())
@@ -167,15 +163,10 @@ impl RemoteBlobs {
     }
 
     /// Asks the coordinators in order to store a blob.
-    async fn put_once(
-        &self,
-        digest: &Digest,
-        messages: &impl Fn() -> PutMessages,
-        more_time: Duration,
-    ) -> Result<(), DepotError> {
-        let mut seen = nobody(digest);
+    async fn put_once(&self, upload: &Upload) -> Result<(), DepotError> {
+        let mut seen = nobody(&upload.digest);
         for store in self.inner.in_order() {
-            match store.put(digest, messages(), more_time).await {
+            match store.put(upload).await {
                 Ok(()) => return Ok(()),
                 // Another coordinator may have disk space, or may reach a majority.
                 Err(error) => seen = error,
@@ -241,8 +232,7 @@ impl Blobs for RemoteBlobs {
                 .0);
         }
         let digest = Digest::of(&bytes);
-        self.send(&digest, length, || put_messages(digest.as_bytes(), &bytes))
-            .await?;
+        self.send(Upload::of_bytes(digest, bytes)).await?;
         Ok(digest)
     }
 
@@ -252,8 +242,7 @@ impl Blobs for RemoteBlobs {
         let (digest, file) = (incoming.digest(), incoming.file());
         let length = file.bytes();
         if length <= SMALL_BLOB_BYTES_MAX || !self.put_directly(&digest, &file).await {
-            let messages = || put_parts(digest.as_bytes(), length, file.parts());
-            self.send(&digest, length, messages).await?;
+            self.send(Upload::of_file(digest, file)).await?;
         }
         cache.adopt(incoming).await;
         Ok((digest, length))

@@ -56,9 +56,10 @@ const SECRET_MESSAGES: [&str; 13] = [
 ];
 
 /// Fields of many bytes, which are passed on without a copy.
-const SHARED_BYTES: [&str; 2] = [
+const SHARED_BYTES: [&str; 3] = [
     ".aureole.internal.v1.BlobChunk.bytes",
     ".aureole.internal.v1.PutBlobRequest.bytes",
+    ".aureole.internal.v1.PutPartRequest.bytes",
 ];
 
 /// Generates all code. With `check` nothing is written, and a difference is an error that names

@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use aureole_api::internal::v1;
+use aureole_api::internal::v1::replica_uploads_client::ReplicaUploadsClient;
 use aureole_api::internal::v1::replicas_client::ReplicasClient;
 use aureole_api::transfer;
 use aureole_ledger::{Digest, TaskId};
-use aureole_store::{Holder, HolderError, IdleTimer, InputKey, Part};
+use aureole_store::{Holder, HolderError, IdleTimer, InputKey, Part, Upload, unseen_time};
+use bytes::Bytes;
 use thiserror::Error;
 use tokio::time::{error::Elapsed, timeout};
 use tonic::transport::Channel;
@@ -92,6 +94,7 @@ pub(super) struct Peer {
     pub(super) member: u64,
     address: String,
     client: ReplicasClient<Channel>,
+    uploads: ReplicaUploadsClient<Channel>,
 }
 
 /// Returns clients for the other members, in the order of their ids. A member with an unusable
@@ -120,21 +123,51 @@ impl Peer {
         Ok(Self {
             member,
             address: address.to_owned(),
-            client: ReplicasClient::new(channel),
+            client: ReplicasClient::new(channel.clone()),
+            uploads: ReplicaUploadsClient::new(channel),
         })
     }
 
     /// Stores a blob at the peer; it is on its disk when this returns.
-    pub(super) async fn put(
-        &self,
-        messages: transfer::PutMessages,
-        patience: Duration,
-    ) -> Result<(), PeerError> {
-        let mut client = self.client.clone();
-        let timer = IdleTimer::default();
-        let put = client.put(timer.watch(messages));
-        self.answer(patience, timer.run(patience, put).await)?;
+    pub(super) async fn put(&self, upload: &Upload, patience: Duration) -> Result<(), PeerError> {
+        if upload.total > transfer::CHUNK_BYTES as u64 {
+            match upload
+                .send(|offset, part| self.put_part(upload, offset, part, patience))
+                .await
+            {
+                // The peer runs an earlier release.
+                Err(status) if status.code() == Code::Unimplemented => {}
+                sent => return self.answer(patience, Ok(sent.map(tonic::Response::new))),
+            }
+        }
+        let (mut client, timer) = (self.client.clone(), IdleTimer::default());
+        let messages = transfer::put_parts(upload.digest.as_bytes(), upload.total, upload.whole());
+        let (put, silence) = (
+            client.put(timer.watch(messages)),
+            patience + unseen_time(upload.total),
+        );
+        self.answer(silence, timer.run(silence, put).await)?;
         Ok(())
+    }
+
+    async fn put_part(
+        &self,
+        upload: &Upload,
+        offset: u64,
+        part: Bytes,
+        patience: Duration,
+    ) -> Result<u64, Status> {
+        let patience = patience + upload.storing_time(offset, &part);
+        let part = transfer::put_part(
+            &upload.id,
+            upload.digest.as_bytes(),
+            upload.total,
+            offset,
+            part,
+        );
+        let reply = timeout(patience, self.uploads.clone().put_part(part)).await;
+        let reply = reply.map_err(|_| Status::deadline_exceeded("no answer in time"))??;
+        Ok(reply.into_inner().received)
     }
 
     /// Returns which of the blobs the peer has. Takes at most `HAS_DIGESTS_MAX` digests.
@@ -400,10 +433,7 @@ mod tests {
         let (peer, digest) = (faulty_peer().await, Digest::of(b"x"));
         let patience = Duration::from_millis(50);
         let silent = peer
-            .put(
-                transfer::put_messages(digest.as_bytes(), &bytes::Bytes::new()),
-                patience,
-            )
+            .put(&Upload::of_bytes(digest, Bytes::new()), patience)
             .await
             .unwrap_err();
         assert!(matches!(silent, PeerError::Silent { .. }), "{silent}");

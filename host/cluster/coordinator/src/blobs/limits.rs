@@ -34,6 +34,12 @@ pub(super) const RECEIVED_KIB_MAX: u32 = 512 << 10;
 /// slower sender loses its slot.
 pub(super) const RECEIVE_PATIENCE: Duration = Duration::from_secs(60);
 
+/// How long an upload in parts stays open for a sender that is silent: as long as a worker retries.
+pub(super) const UPLOAD_SILENCE_MAX: Duration = Duration::from_secs(30);
+
+/// Open uploads in parts: those of 64 workers at their limit. One that waits for memory holds a single part.
+pub(super) const UPLOADS_MAX: usize = 512;
+
 /// Parts of blobs that are sent at a time, of 1 MiB each. More requests wait.
 pub(super) const PARTS_SENT_MAX: usize = 64;
 

@@ -6,11 +6,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_api::transfer::{PutMessages, put_messages, put_parts};
 use aureole_ledger::Digest;
 use aureole_store::{
     BLOB_BYTES_MAX, BlobFile, BlobSource, BlobStore, Blobs, Bucket, Depot, DepotError, Holder,
-    Incoming, SMALL_BLOB_BYTES_MAX, unseen_time,
+    Incoming, SMALL_BLOB_BYTES_MAX, Upload,
 };
 use bytes::Bytes;
 use futures::stream::{FuturesUnordered, StreamExt as _};
@@ -161,11 +160,7 @@ impl Replicated {
         {
             return Ok(());
         }
-        let bytes = file.bytes();
-        self.replicate(bytes, move || {
-            put_parts(digest.as_bytes(), bytes, file.parts())
-        })
-        .await
+        self.replicate(Upload::of_file(digest, file)).await
     }
 
     /// Asks the upkeep to count again ahead of its schedule.
@@ -194,17 +189,12 @@ impl Replicated {
     }
 
     /// Sends a blob to the peers, until a majority including this member has it.
-    async fn replicate(
-        &self,
-        bytes: u64,
-        messages: impl Fn() -> PutMessages + Clone + Send + Sync + 'static,
-    ) -> Result<(), DepotError> {
+    async fn replicate(&self, upload: Upload) -> Result<(), DepotError> {
         let (group, peers) = self.peers();
-        let patience = self.inner.patience;
-        let silence = patience + unseen_time(bytes);
+        let (upload, patience) = (Arc::new(upload), self.inner.patience);
         let put = move |peer: Peer| {
-            let messages = messages();
-            async move { peer.put(messages, silence).await }
+            let upload = Arc::clone(&upload);
+            async move { peer.put(&upload, patience).await }
         };
         spread(&group, peers, &self.inner.lanes, patience, put)
             .await
@@ -274,7 +264,7 @@ impl Blobs for Replicated {
         let (digest, sent) = (Digest::of(&bytes), bytes.clone());
         let (here, there) = tokio::join!(
             self.local().put(bytes),
-            self.replicate(length, move || put_messages(digest.as_bytes(), &sent))
+            self.replicate(Upload::of_bytes(digest, sent))
         );
         // Report the local disk error rather than "no majority".
         here.and(there)?;

@@ -35,9 +35,16 @@ type ChunkStream = Pin<Box<dyn Stream<Item = Result<v1::BlobChunk, Status>> + Se
 
 /// Limits the memory of a service; further callers wait.
 #[derive(Clone, Debug)]
-struct TransferLimits {
+pub(super) struct TransferLimits {
     received_kib: Arc<Semaphore>,
     sent: Arc<Semaphore>,
+}
+
+/// Where a received blob must be before its sender gets an answer.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Destination {
+    Majority,
+    OwnDisk,
 }
 
 /// A blob that has arrived and has its digest.
@@ -65,22 +72,35 @@ pub struct ReplicasService {
 // === impl TransferLimits ===
 
 impl TransferLimits {
-    fn new() -> Self {
+    pub(super) fn new() -> Self {
         Self {
             received_kib: Arc::new(Semaphore::new(RECEIVED_KIB_MAX as usize)),
             sent: Arc::new(Semaphore::new(PARTS_SENT_MAX)),
         }
     }
 
-    /// Receives a complete blob and stores it.
+    /// Receives a blob in one call, and stores it.
     async fn receive(
         &self,
         request: Request<Streaming<v1::PutBlobRequest>>,
-        depot: &Depot,
-        store: impl AsyncFnOnce(ReceivedBlob) -> Result<(), DepotError>,
+        replicated: &Replicated,
+        destination: Destination,
     ) -> Result<Response<v1::PutBlobReply>, Status> {
         let mut stream = request.into_inner();
         let head = transfer::read_head(&mut stream, BLOB_BYTES_MAX).await?;
+        self.store(head, stream, replicated, destination).await?;
+        Ok(Response::new(v1::PutBlobReply {}))
+    }
+
+    /// Receives the bytes that follow a head, and stores them.
+    pub(super) async fn store(
+        &self,
+        head: v1::BlobHead,
+        stream: impl Stream<Item = Result<v1::PutBlobRequest, Status>> + Send + Unpin + 'static,
+        replicated: &Replicated,
+        destination: Destination,
+    ) -> Result<(), Status> {
+        let depot = replicated.local();
         let claimed = digest(&head.digest)?;
         let in_memory = head.total.min(SMALL_BLOB_BYTES_MAX);
         let kib = u32::try_from(in_memory.div_ceil(1024)).unwrap_or(RECEIVED_KIB_MAX);
@@ -94,8 +114,19 @@ impl TransferLimits {
             let told = format!("the received bytes do not have the digest {claimed}");
             return Err(Status::data_loss(told));
         }
-        store(blob).await.map_err(|error| status(&error))?;
-        Ok(Response::new(v1::PutBlobReply {}))
+        let stored = match (destination, blob) {
+            (Destination::Majority, ReceivedBlob::Small(bytes)) => {
+                replicated.put(bytes).await.map(drop)
+            }
+            (Destination::Majority, ReceivedBlob::Large(incoming)) => {
+                replicated.keep(incoming).await
+            }
+            (Destination::OwnDisk, ReceivedBlob::Small(bytes)) => depot.put(bytes).await.map(drop),
+            (Destination::OwnDisk, ReceivedBlob::Large(incoming)) => {
+                depot.keep(incoming).await.map(drop)
+            }
+        };
+        stored.map_err(|error| status(&error))
     }
 
     /// Sends a part of a blob that this member has.
@@ -145,7 +176,7 @@ fn parts(total: u64, bytes: &bytes::Bytes, place: OwnedSemaphorePermit) -> Chunk
 
 /// Reads the bytes that follow a head: a small blob into memory, a large one onto the disk.
 async fn read_body(
-    mut stream: Streaming<v1::PutBlobRequest>,
+    mut stream: impl Stream<Item = Result<v1::PutBlobRequest, Status>> + Send + Unpin + 'static,
     head: v1::BlobHead,
     depot: &Depot,
 ) -> Result<(Digest, ReceivedBlob), Status> {
@@ -243,12 +274,8 @@ impl blobs_server::Blobs for BlobsService {
         &self,
         request: Request<Streaming<v1::PutBlobRequest>>,
     ) -> Result<Response<v1::PutBlobReply>, Status> {
-        let store = async |blob: ReceivedBlob| match blob {
-            ReceivedBlob::Small(bytes) => self.replicated.put(bytes).await.map(drop),
-            ReceivedBlob::Large(incoming) => self.replicated.keep(incoming).await,
-        };
         self.gates
-            .receive(request, self.replicated.local(), store)
+            .receive(request, &self.replicated, Destination::Majority)
             .await
     }
 
@@ -303,12 +330,9 @@ impl replicas_server::Replicas for ReplicasService {
         &self,
         request: Request<Streaming<v1::PutBlobRequest>>,
     ) -> Result<Response<v1::PutBlobReply>, Status> {
-        let depot = self.replicated.local();
-        let store = async |blob: ReceivedBlob| match blob {
-            ReceivedBlob::Small(bytes) => depot.put(bytes).await.map(drop),
-            ReceivedBlob::Large(incoming) => depot.keep(incoming).await.map(drop),
-        };
-        self.gates.receive(request, depot, store).await
+        self.gates
+            .receive(request, &self.replicated, Destination::OwnDisk)
+            .await
     }
 
     async fn has(

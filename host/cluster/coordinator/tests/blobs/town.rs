@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use aureole_coordinator::blobs::{
     BlobMaintainer, BlobMaintainerConfig, BlobsService, Collector, KeyRing, Links, Membership,
-    Peers, ReplicasService, Replicated,
+    Peers, ReplicasService, Replicated, UploadsService,
 };
 use aureole_coordinator::receipts::{CheckpointSigner, CopyCheck, LogService};
 use aureole_coordinator::{
@@ -195,6 +195,8 @@ impl BlobCluster {
         let stop = CancellationToken::new();
         let server = Server::builder()
             .add_service(replicas)
+            .add_service(UploadsService::for_members(replicated.clone()))
+            .add_service(UploadsService::for_workers(replicated.clone()))
             .add_service(BlobsService::server(replicated.clone()))
             .add_service(LogService::server(
                 Arc::clone(coordinator.log()),

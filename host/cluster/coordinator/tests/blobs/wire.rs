@@ -3,6 +3,7 @@
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::blobs_client::BlobsClient;
 use aureole_api::internal::v1::replicas_client::ReplicasClient;
+use aureole_api::internal::v1::uploads_client::UploadsClient;
 use aureole_api::transfer;
 use aureole_ledger::Digest;
 use aureole_store::{BLOB_BYTES_MAX, Blobs as _, SMALL_BLOB_BYTES_MAX};
@@ -57,6 +58,47 @@ async fn a_workers_blob_reaches_a_majority_and_any_member_serves_it() {
         let (total, read) = transfer::read_part(&mut stream, 500_000).await.unwrap();
         assert_eq!((total, read.len()), (600_000, 500_000));
     }
+}
+
+#[tokio::test]
+async fn an_upload_in_parts_goes_on_over_new_connections_and_takes_each_byte_once() {
+    let town = BlobCluster::of(3).await;
+    let bytes = Bytes::from_iter((0..300_000_u32).map(|it| (it % 251) as u8));
+    let digest = Digest::of(&bytes);
+    let put = async |upload: u8, offset: u64, from: usize, to: usize| {
+        let part = transfer::put_part(
+            &[upload; 16],
+            digest.as_bytes(),
+            300_000,
+            offset,
+            bytes.slice(from..to),
+        );
+        let reply = UploadsClient::new(channel(&town.member(1).address()))
+            .put_part(part)
+            .await;
+        reply
+            .map(|it| it.into_inner().received)
+            .map_err(|it| it.code())
+    };
+    assert_eq!(put(1, 0, 0, 100_000).await, Ok(100_000));
+    assert_eq!(put(1, 0, 0, 0).await, Ok(100_000), "a question");
+    assert_eq!(put(1, 0, 0, 100_000).await, Ok(100_000), "a repeat");
+    assert_eq!(
+        put(1, 200_000, 200_000, 300_000).await,
+        Ok(100_000),
+        "a gap"
+    );
+    assert_eq!(
+        put(1, 100_000, 0, 200_001).await,
+        Err(Code::InvalidArgument)
+    );
+    // Another sender's wrong bytes spoil only its own upload.
+    assert_eq!(put(2, 100_000, 0, 200_000).await, Ok(0));
+    assert_eq!(put(2, 0, 1, 100_001).await, Ok(100_000));
+    assert_eq!(put(2, 100_000, 0, 200_000).await, Err(Code::DataLoss));
+    assert!(town.holders(&digest).await.is_empty());
+    assert_eq!(put(1, 100_000, 100_000, 300_000).await, Ok(300_000));
+    assert!(town.holders(&digest).await.len() >= 2);
 }
 
 #[tokio::test]

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use aureole_coordinator::blobs::{
     BlobMaintainer, BlobMaintainerConfig, BlobsService, Collector, DirectService, KeyRing, Links,
-    ReplicasService, Replicated, Roots,
+    ReplicasService, Replicated, Roots, UploadsService,
 };
 use aureole_coordinator::receipts::{
     CheckpointSigner, CopyCheck, LogMaintainer, LogMaintainerConfig, LogService,
@@ -298,6 +298,10 @@ impl Member {
                 DiskGuard(members.clone(), coordinator.clone()),
             ))
             .add_service(guarded(
+                UploadsService::for_members(self.replicated.clone()),
+                DiskGuard(members.clone(), coordinator.clone()),
+            ))
+            .add_service(guarded(
                 LogService::server(coordinator.log().clone(), self.checkpoint_signer.clone()),
                 members,
             ))
@@ -306,6 +310,10 @@ impl Member {
             // No guard: a process that joins with a token has no certificate yet.
             .add_service(OnRuntime::here(EnrolService::server(signer)))
             .add_service(guarded(coordinator.workers_service(), workers.clone()))
+            .add_service(guarded(
+                UploadsService::for_workers(self.replicated.clone()),
+                DiskGuard(workers.clone(), coordinator.clone()),
+            ))
             .add_service(guarded(
                 BlobsService::server(self.replicated.clone()),
                 DiskGuard(workers, coordinator.clone()),

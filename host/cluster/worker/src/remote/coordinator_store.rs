@@ -2,13 +2,14 @@
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::blobs_client::BlobsClient;
 use aureole_api::internal::v1::direct_client::DirectClient;
+use aureole_api::internal::v1::uploads_client::UploadsClient;
 use aureole_api::transfer;
-use aureole_store::{DepotError, Digest, HolderError, IdleTimer, Part};
+use aureole_store::{DepotError, Digest, HolderError, IdleTimer, Part, Upload, unseen_time};
+use bytes::Bytes;
 use recloser::{AsyncRecloser, Recloser};
 use tokio::time::{Instant, error::Elapsed, timeout};
 use tonic::transport::Channel;
@@ -23,6 +24,7 @@ pub(super) struct CoordinatorStore {
     pub(super) address: String,
     pace: Arc<Mutex<Pace>>,
     client: BlobsClient<Channel>,
+    uploads: UploadsClient<Channel>,
     direct: DirectClient<Channel>,
     /// Opens when half of the last calls failed; then nothing is sent for a while.
     breaker: AsyncRecloser,
@@ -42,6 +44,7 @@ impl CoordinatorStore {
             address,
             pace: Arc::new(Mutex::new(Pace::new())),
             client: BlobsClient::new(channel.clone()),
+            uploads: UploadsClient::new(channel.clone()),
             direct: DirectClient::new(channel),
             breaker: breaker.into(),
         }
@@ -52,18 +55,38 @@ impl CoordinatorStore {
     }
 
     /// Stores a blob; it is on a majority's disks when this returns.
-    pub(super) async fn put(
-        &self,
-        digest: &Digest,
-        messages: transfer::PutMessages,
-        more_time: Duration,
-    ) -> Result<(), DepotError> {
-        let mut client = self.client.clone();
-        let timer = IdleTimer::default();
+    pub(super) async fn put(&self, upload: &Upload) -> Result<(), DepotError> {
+        let refused = |status| self.refused(&upload.digest, &status);
+        if upload.total > transfer::CHUNK_BYTES as u64 {
+            match upload
+                .send(|offset, part| self.put_part(upload, offset, part))
+                .await
+            {
+                // The coordinator runs an earlier release.
+                Err(status) if status.code() == Code::Unimplemented => {}
+                sent => return sent.map_err(refused),
+            }
+        }
+        let (mut client, timer) = (self.client.clone(), IdleTimer::default());
+        let messages = transfer::put_parts(upload.digest.as_bytes(), upload.total, upload.whole());
         let put = async { client.put(timer.watch(messages)).await.map(drop) };
-        self.call(timer.run(BLOB_SILENCE_MAX + more_time, put))
-            .await
-            .map_err(|status| self.refused(digest, &status))
+        // The blob travels twice: to this coordinator, and from there to the others.
+        let silence = BLOB_SILENCE_MAX + 2 * unseen_time(upload.total);
+        self.call(timer.run(silence, put)).await.map_err(refused)
+    }
+
+    async fn put_part(&self, upload: &Upload, offset: u64, part: Bytes) -> Result<u64, Status> {
+        let patience = BLOB_SILENCE_MAX + 2 * upload.storing_time(offset, &part);
+        let part = transfer::put_part(
+            &upload.id,
+            upload.digest.as_bytes(),
+            upload.total,
+            offset,
+            part,
+        );
+        let mut client = self.uploads.clone();
+        let reply = self.call(timeout(patience, client.put_part(part))).await?;
+        Ok(reply.into_inner().received)
     }
 
     pub(super) async fn has(&self, digest: &Digest) -> Result<bool, DepotError> {
@@ -169,6 +192,6 @@ fn is_failure(status: &Status) -> bool {
     transfer::code_of(status).is_none()
         && !matches!(
             status.code(),
-            Code::NotFound | Code::OutOfRange | Code::InvalidArgument
+            Code::NotFound | Code::OutOfRange | Code::InvalidArgument | Code::Unimplemented
         )
 }
