@@ -8,6 +8,9 @@
 //! openraft also repeats an election after a fixed time. If disks or links are slower than that, each election would
 //! cancel the one before. So a member waits after a slow write, and twice as long after each election without a winner.
 //!
+//! A member that most others did not answer in time was cut off, and the leader may be well. So when they answer again,
+//! it gives the leader time to reconnect. Otherwise each stall of the whole network would bring a new leader.
+//!
 //! The same requests detect two kinds of members that must stop: one that was removed from the
 //! group, and one that was started from a copy of another member's folder. Two processes with the
 //! same vote could elect two leaders.
@@ -23,6 +26,7 @@ use tokio::time::{Instant, sleep};
 
 use super::Group;
 use crate::limits::RECORD_PATIENCE;
+use crate::network::PeerError;
 use crate::raft::{Member, StoredMembership};
 
 /// Why a member must stop.
@@ -34,6 +38,17 @@ struct Elections {
     term: u64,
     /// Until when the newest one may still bring a leader.
     open_until: Instant,
+    /// When the others' silence last kept this member from a majority.
+    cut_off_at: Option<Instant>,
+}
+
+/// What the others say when this member asks whether it may stand.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum PreVote {
+    Granted,
+    Refused,
+    /// Half of the voters or more did not answer in time.
+    Unanswered,
 }
 
 /// Enables elections whenever this member may stand, until the member stops.
@@ -44,6 +59,7 @@ pub(crate) async fn stand_when_leaderless(group: Arc<Group>) {
         count: 0,
         term: metrics.borrow().current_term,
         open_until: Instant::now(),
+        cut_off_at: None,
     };
     while metrics.borrow().running_state.is_ok() && group.halt.reason().is_none() {
         if metrics.borrow().state == ServerState::Leader {
@@ -52,7 +68,10 @@ pub(crate) async fn stand_when_leaderless(group: Arc<Group>) {
         group.note_silence(led);
         let stands = match elections.must_wait(&group) {
             true => Ok(false),
-            false => group.may_stand(was_member).await,
+            false => group
+                .pre_vote(was_member)
+                .await
+                .map(|it| elections.may_stand(it, &group)),
         };
         was_member |= group.facts.members(|members| group.is_in(members));
         match stands {
@@ -77,7 +96,7 @@ impl Elections {
         let (now, term) = (Instant::now(), group.raft.metrics().borrow().current_term);
         let is_new = std::mem::replace(&mut self.term, term) != term;
         if group.hears_leader() {
-            (self.count, self.open_until) = (0, now);
+            (self.count, self.open_until, self.cut_off_at) = (0, now, None);
             return true;
         }
         if is_new {
@@ -89,6 +108,15 @@ impl Elections {
             write.ended.is_none_or(|ended| now < ended + pause(ended))
         });
         has_just_written || now < self.open_until
+    }
+
+    fn may_stand(&mut self, answer: PreVote, group: &Group) -> bool {
+        if answer == PreVote::Unanswered {
+            self.cut_off_at = Some(Instant::now());
+        }
+        // The leader replaces a connection only after an append on it has timed out.
+        let reconnect = group.timeouts.member_silence() + group.timeouts.leaders_lease();
+        answer == PreVote::Granted && self.cut_off_at.is_none_or(|at| at.elapsed() >= reconnect)
     }
 }
 
@@ -151,16 +179,16 @@ impl Group {
         is_in(members, self.identity.member, self.identity.incarnation)
     }
 
-    /// Returns whether this member may stand for election. It asks every member, and also its own
-    /// address. An error is the reason why this member must stop.
-    async fn may_stand(&self, was_member: bool) -> Result<bool, Reason> {
+    /// Asks every member whether this one may stand for election, and also its own address. An
+    /// error is the reason why this member must stop.
+    async fn pre_vote(&self, was_member: bool) -> Result<PreVote, Reason> {
         let members = self.raft.metrics().borrow().membership_config.clone();
         if !self.is_in(&members) {
             let removed = was_member && self.facts.members(|members| !self.is_in(members));
             return if removed {
                 Err(self.removed())
             } else {
-                Ok(true)
+                Ok(PreVote::Granted)
             };
         }
         let me = self.identity.member;
@@ -182,7 +210,8 @@ impl Group {
             (id, answer)
         });
         let mut answers: FuturesUnordered<_> = asked.collect();
-        let (mut votes, mut is_alone) = (1, false);
+        let (mut votes, mut silent, mut is_alone) = (1, 0, false);
+        let is_voter = |id| members.membership().voter_ids().any(|voter| voter == id);
         while let Some((id, answer)) = answers.next().await {
             match answer {
                 Ok((hello, _)) if id == me => {
@@ -191,9 +220,7 @@ impl Group {
                 }
                 Ok((hello, _)) if hello.removed() => return Err(self.removed()),
                 // An older build omits this field. It counts as leaderless, and the vote decides.
-                Ok((hello, newest))
-                    if members.membership().voter_ids().any(|voter| voter == id) =>
-                {
+                Ok((hello, newest)) if is_voter(id) => {
                     // A member with a newer log would refuse its vote, and is about to stand itself.
                     votes += usize::from(!hello.hears_leader() && newest <= self.network.newest());
                 }
@@ -201,13 +228,20 @@ impl Group {
                 Err(error) => {
                     tracing::debug!(%error, "a member does not say whether it hears a leader");
                     is_alone |= id == me;
+                    silent += usize::from(
+                        id != me && is_voter(id) && matches!(error, PeerError::Silent { .. }),
+                    );
                 }
             }
             if is_alone && votes > voters / 2 {
-                return Ok(true);
+                return Ok(PreVote::Granted);
             }
         }
-        Ok(votes > voters / 2)
+        Ok(match votes > voters / 2 {
+            true => PreVote::Granted,
+            false if 2 * silent >= voters => PreVote::Unanswered,
+            false => PreVote::Refused,
+        })
     }
 
     /// Returns an error if another process answers as this member.
