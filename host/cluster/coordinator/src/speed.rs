@@ -32,11 +32,11 @@ pub enum TimedPart {
     Names,
 }
 
-/// A part of a member that is slow.
+/// A part of a member or a worker that is slow.
 #[derive(Clone, Copy, Debug)]
 pub struct SlowPart {
-    /// The member's id.
-    pub member: u64,
+    /// The member's id, or `None` in a worker without a coordinator.
+    pub member: Option<u64>,
     /// The part.
     pub part: TimedPart,
     /// How long it takes.
@@ -54,6 +54,7 @@ struct SpeedState {
     /// When the running test of a disk began.
     disk_test: Option<Instant>,
     others: BTreeMap<u64, (Instant, SpeedReport)>,
+    logged: Vec<TimedPart>,
 }
 
 /// What a member tells the others about its speed.
@@ -87,18 +88,18 @@ impl TimedPart {
 
 impl fmt::Display for SlowPart {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let what = match self.part {
-            TimedPart::Disk => "a sync of its disk",
-            TimedPart::Link => "a round trip to the other members",
-            TimedPart::ObjectStore => "a test of the object store",
-            TimedPart::Names => "looking up a name",
+        match self.member {
+            Some(id) => write!(f, "member {id}")?,
+            None => f.write_str("this worker")?,
+        }
+        let what = match (self.part, self.member) {
+            (TimedPart::Disk, _) => "a sync of its disk",
+            (TimedPart::Link, Some(_)) => "a round trip to the other members",
+            (TimedPart::Link, None) => "a round trip to the leader",
+            (TimedPart::ObjectStore, _) => "a test of the object store",
+            (TimedPart::Names, _) => "looking up a name",
         };
-        write!(
-            f,
-            "member {} is slow: {what} takes {} ms",
-            self.member,
-            self.takes.as_millis()
-        )
+        write!(f, " is slow: {what} takes {} ms", self.takes.as_millis())
     }
 }
 
@@ -118,7 +119,7 @@ impl Speeds {
     }
 
     /// Records how long a part of this member has just taken.
-    pub(crate) fn record(&self, part: TimedPart, took: Duration) {
+    pub fn record(&self, part: TimedPart, took: Duration) {
         let mut state = self.lock();
         let times = state.own.entry(part).or_default();
         match times.back_mut() {
@@ -179,6 +180,28 @@ impl Speeds {
         report
     }
 
+    /// Returns this process's own slow parts. `member` is its id, if it has a coordinator.
+    #[must_use]
+    pub fn slow_parts(&self, member: Option<u64>) -> Vec<SlowPart> {
+        self.report().slow_parts(member).collect()
+    }
+
+    /// Logs each part that has turned slow since the last call.
+    pub fn log_slow_parts(&self, member: Option<u64>) {
+        let slow = self.slow_parts(member);
+        let logged = std::mem::replace(
+            &mut self.lock().logged,
+            slow.iter().map(|it| it.part).collect(),
+        );
+        // A slow look-up has its own line, with the name.
+        for slow in slow
+            .iter()
+            .filter(|it| !logged.contains(&it.part) && it.part != TimedPart::Names)
+        {
+            tracing::warn!(part = slow.part.label(), "{slow}");
+        }
+    }
+
     /// Keeps another member's report.
     pub(crate) fn hear(&self, member: u64, report: SpeedReport) {
         self.lock().others.insert(member, (Instant::now(), report));
@@ -214,7 +237,7 @@ impl SpeedReport {
     }
 
     /// Lists the slow parts of the member that made this report.
-    pub(crate) fn slow_parts(self, member: u64) -> impl Iterator<Item = SlowPart> {
+    pub(crate) fn slow_parts(self, member: Option<u64>) -> impl Iterator<Item = SlowPart> {
         self.slow.into_iter().map(move |(part, takes)| SlowPart {
             member,
             part,

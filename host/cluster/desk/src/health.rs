@@ -12,7 +12,7 @@ use std::time::Duration;
 use aureole_api::Problem;
 use aureole_api::rest::{Check, Health};
 use aureole_coordinator::blobs::{StorageFault, Upkeep};
-use aureole_coordinator::{Coordinator, MemberStatus, WorkerStatus};
+use aureole_coordinator::{Coordinator, MemberStatus, SlowPart, WorkerStatus};
 use aureole_store::{ArchiveError, Depot, Space};
 use aureole_verbs::{Gateway, GetChecks};
 use tokio::sync::watch;
@@ -32,7 +32,7 @@ const BLOBS: &str = "blobs";
 const RECEIPTS: &str = "receipts";
 /// The coordinator can start a process that verifies proofs. Reported only when it fails.
 const VERIFIER: &str = "verifier";
-/// No coordinator has a slow disk, link, object store or name server. Reported only when it fails.
+/// No disk, link, object store or name server is slow. Reported only when it fails.
 const SPEED: &str = "speed";
 /// At least one worker takes tasks.
 pub const WORKERS: &str = "workers";
@@ -181,11 +181,14 @@ pub async fn of_disk(
         let detail = "cannot be started: see the coordinator's log";
         checks.push(check(VERIFIER, false, detail.to_owned()));
     }
-    let slow = Vec::from_iter(coordinator.slow_parts().iter().map(ToString::to_string));
-    if !slow.is_empty() {
-        checks.push(check(SPEED, false, slow.join("; ")));
-    }
+    checks.extend(speed(&coordinator.slow_parts()));
     checks
+}
+
+/// The failed check that names slow parts, if there are any.
+pub fn speed(slow: &[SlowPart]) -> Option<Check> {
+    let slow = Vec::from_iter(slow.iter().map(ToString::to_string));
+    (!slow.is_empty()).then(|| check(SPEED, false, slow.join("; ")))
 }
 
 /// The failed archive check of a follower that could not use the archive if it became the leader.

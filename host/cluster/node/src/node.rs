@@ -191,7 +191,7 @@ impl Node {
                         cache,
                         &meters,
                         &disk_hangs,
-                        speeds,
+                        speeds.clone(),
                         &stop,
                     )
                     .await?,
@@ -205,6 +205,11 @@ impl Node {
                 let (worker, source) =
                     worker::start(&config, &transport, member.as_mut(), counted, &disk_hangs)
                         .await?;
+                if member.is_none() {
+                    let timing = worker::watch_speed(source.monitor.clone(), speeds.clone());
+                    tokio::spawn(stop.clone().run_until_cancelled_owned(timing));
+                    sources.worker_speeds = Some(speeds);
+                }
                 sources.worker = Some(source);
                 Some(worker)
             }

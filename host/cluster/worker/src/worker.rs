@@ -145,6 +145,12 @@ impl WorkerMonitor {
         *self.trouble.borrow()
     }
 
+    /// How long the newest heartbeat took, if there was one since the last call.
+    #[must_use]
+    pub fn take_round_trip(&self) -> Option<Duration> {
+        self.route.round_trip.send_replace(None)
+    }
+
     /// The code of this worker's last failure, while the leader has it set aside.
     #[must_use]
     pub fn set_aside(&self) -> Option<String> {

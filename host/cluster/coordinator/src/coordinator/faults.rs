@@ -10,7 +10,7 @@ impl Coordinator {
         reports.insert(self.id(), self.speeds().report());
         reports
             .into_iter()
-            .flat_map(|(id, report)| report.slow_parts(id))
+            .flat_map(|(id, report)| report.slow_parts(Some(id)))
             .collect()
     }
 

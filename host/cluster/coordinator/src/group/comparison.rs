@@ -1,6 +1,5 @@
 //! Compares this member's speed with the others', and makes a much slower leader hand over. `speed.rs` has the rule.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::StreamExt as _;
@@ -14,19 +13,12 @@ use crate::speed::TimedPart;
 /// Runs on Raft's runtime until the member stops.
 pub(crate) async fn hand_over_when_slow(group: Arc<Group>) {
     let (speeds, metrics) = (&group.fitness.speeds, group.raft.metrics());
-    let (mut logged, mut handed_over) = (BTreeSet::new(), None::<Instant>);
-    let mut was_due = false;
+    let (mut handed_over, mut was_due) = (None::<Instant>, false);
     while metrics.borrow().running_state.is_ok() {
         tokio::spawn(ask_voters(Arc::clone(&group)));
         sleep(FITNESS_EVERY).await;
         let own = speeds.report();
-        logged.retain(|part| own.slow.contains_key(part));
-        for slow in own.clone().slow_parts(group.identity.member) {
-            // A slow look-up has its own line, with the name.
-            if logged.insert(slow.part) && slow.part != TimedPart::Names {
-                tracing::warn!(part = slow.part.label(), "{slow}");
-            }
-        }
+        speeds.log_slow_parts(Some(group.identity.member));
         let gain = match handed_over {
             Some(at) if at.elapsed() < HAND_OVER_MEMORY => HAND_OVER_AGAIN_GAIN,
             _ => HAND_OVER_GAIN,

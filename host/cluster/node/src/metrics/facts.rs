@@ -15,6 +15,7 @@ pub(super) struct Facts {
     pub(super) roles: String,
     /// When its certificate expires, in seconds since 1970.
     pub(super) certificate_ends: Option<u64>,
+    pub(super) slow: Vec<SlowPart>,
     pub(super) member: Option<MemberFacts>,
     pub(super) worker: Option<WorkerFacts>,
     /// Each health check, and whether it passes.
@@ -26,7 +27,6 @@ pub(super) struct Facts {
 #[derive(Clone, Debug)]
 pub(super) struct MemberFacts {
     pub(super) standing: ClusterStatus,
-    pub(super) slow: Vec<SlowPart>,
     /// The difference between this machine's clock and the cluster's time.
     pub(super) clock_off_ms: Millis,
     pub(super) disk_use: DiskUse,

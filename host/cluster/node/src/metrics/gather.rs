@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use aureole_api::rest::Health;
-use aureole_coordinator::Coordinator;
 use aureole_coordinator::blobs::Upkeep;
+use aureole_coordinator::{Coordinator, SlowPart, Speeds};
 use aureole_gateway::Platform;
 use aureole_ledger::{Millis, State};
 use aureole_store::{Bucket, Depot};
@@ -35,6 +35,8 @@ pub(crate) struct Sources {
     pub(crate) disk_hangs: Arc<AtomicBool>,
     pub(crate) member: Option<MemberSource>,
     pub(crate) worker: Option<WorkerSource>,
+    /// The times of a worker whose process has no coordinator.
+    pub(crate) worker_speeds: Option<Speeds>,
     pub(crate) platform: Option<Arc<dyn Platform>>,
 }
 
@@ -70,6 +72,7 @@ impl Sources {
             disk_hangs: Arc::default(),
             member: None,
             worker: None,
+            worker_speeds: None,
             platform: None,
         }
     }
@@ -103,12 +106,25 @@ impl Sources {
             let (disk, upkeep) = (&member.disk, &member.upkeep);
             checks.extend(health::of_disk(disk, upkeep, &member.coordinator).await);
             checks.extend(health::of_follower(&member.history, &member.coordinator).await);
+        } else {
+            checks.extend(health::speed(&self.slow_parts()));
         }
         Health {
             ready,
             version: env!("CARGO_PKG_VERSION").to_owned(),
             node: None,
             checks,
+        }
+    }
+
+    fn slow_parts(&self) -> Vec<SlowPart> {
+        match &self.member {
+            Some(member) => member.coordinator.slow_parts(),
+            None => self
+                .worker_speeds
+                .iter()
+                .flat_map(|it| it.slow_parts(None))
+                .collect(),
         }
     }
 
@@ -126,6 +142,7 @@ impl Sources {
             started_at: self.started_at,
             roles: self.roles.clone(),
             certificate_ends: self.certificate_ends,
+            slow: self.slow_parts(),
             member: match &self.member {
                 Some(member) => Some(member.look(has_disk).await),
                 None => None,
@@ -156,7 +173,6 @@ impl MemberSource {
         }
         MemberFacts {
             standing: self.coordinator.standing(),
-            slow: self.coordinator.slow_parts(),
             clock_off_ms: self.coordinator.now().abs_diff(wall_ms()),
             // If either of these two lookups fails, the health checks report it with the reason.
             disk_use: disk_use.unwrap_or_default(),

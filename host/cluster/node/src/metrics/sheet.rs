@@ -13,10 +13,10 @@ type SheetResult = Result<(), MeterError>;
 pub(super) fn of(facts: &Facts) -> Result<Sheet, MeterError> {
     let mut sheet = Sheet::default();
     process(&mut sheet, facts)?;
+    speed(&mut sheet, facts)?;
     if let Some(member) = &facts.member {
         raft(&mut sheet, member)?;
         clock(&mut sheet, member.clock_off_ms)?;
-        speed(&mut sheet, member)?;
         disk(&mut sheet, member)?;
         object_store(&mut sheet, member)?;
         if let Some(leader) = &member.leader {
@@ -74,10 +74,13 @@ fn process(sheet: &mut Sheet, facts: &Facts) -> SheetResult {
     )
 }
 
-fn speed(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {
-    let help = "How long a slow part of a coordinator takes. Absent while the part is fast.";
-    let slow = member.slow.iter().map(|slow| {
-        let labels = vec![slow.member.to_string(), slow.part.label().to_owned()];
+fn speed(sheet: &mut Sheet, facts: &Facts) -> SheetResult {
+    let help = "How long a slow part of a coordinator, or of this worker, takes. Absent while the part is fast.";
+    let slow = facts.slow.iter().map(|slow| {
+        let member = slow
+            .member
+            .map_or_else(|| "worker".to_owned(), |id| id.to_string());
+        let labels = vec![member, slow.part.label().to_owned()];
         (labels, slow.takes.as_secs_f64())
     });
     let name = "aureole_slow_part_seconds";

@@ -6,10 +6,12 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use aureole_coordinator::{Speeds, TimedPart};
 use aureole_store::SharedBlobs;
 use aureole_telemetry::WorkerMeters;
 use aureole_worker::{
     Connect, ConnectError, Provers, RemoteBlobs, RemoteConfig, Sandboxes, Worker, WorkerConfig,
+    WorkerMonitor,
 };
 use tonic::transport::Channel;
 
@@ -23,6 +25,9 @@ use crate::tls::{Transport, lazy_channel, write_public};
 
 /// Placeholder address of the coordinator in this process, which is reached in memory.
 const IN_PROCESS: &str = "coordinator.internal:0";
+
+/// How often the time of a heartbeat is read: as often as an idle worker sends one.
+const SPEED_EVERY: Duration = Duration::from_secs(1);
 
 /// Connects to coordinators, including the one in this process.
 struct Connector {
@@ -167,5 +172,16 @@ mod tests {
         let second = kept_name(&path).unwrap();
         assert!(WorkerId::new(second.as_str()).is_ok(), "{second:?}");
         assert_eq!(kept_name(&path).unwrap(), second);
+    }
+}
+
+/// Records the time of each heartbeat, and logs the slow parts of a worker whose process has no coordinator.
+pub(super) async fn watch_speed(monitor: WorkerMonitor, speeds: Speeds) {
+    loop {
+        tokio::time::sleep(SPEED_EVERY).await;
+        if let Some(took) = monitor.take_round_trip() {
+            speeds.record(TimedPart::Link, took);
+        }
+        speeds.log_slow_parts(None);
     }
 }

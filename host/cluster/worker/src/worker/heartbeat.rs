@@ -9,7 +9,7 @@ use std::thread::{self, JoinHandle};
 
 use aureole_api::internal::v1::{HeartbeatReply, HeartbeatRequest, WarmCircuits};
 use aureole_api::leader::Redirect;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};
 
@@ -145,7 +145,9 @@ impl HeartbeatSender {
         let mut client = caller
             .client(&leader.address)
             .map_err(|error| Status::unavailable(error.to_string()))?;
+        let began = Instant::now();
         let reply = timeout(HEARTBEAT_TIMEOUT, client.heartbeat(request)).await;
+        self.route.round_trip.send_replace(Some(began.elapsed()));
         let reply = reply.map_err(|_| Status::deadline_exceeded("no answer in time"))?;
         Ok(reply?.into_inner())
     }

@@ -11,6 +11,7 @@
 //! Then the join loop searches for the leader, and all others wait for it.
 
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use aureole_api::leader::{LeaderSearch, Redirect};
 use tokio::sync::watch;
@@ -29,6 +30,8 @@ pub(super) struct Route {
     pub(super) search: LeaderSearch,
     /// From the last heartbeat's reply: why the leader has set this worker aside, or empty.
     pub(super) set_aside: watch::Sender<String>,
+    /// How long the last heartbeat took, until the monitor reads it.
+    pub(super) round_trip: watch::Sender<Option<Duration>>,
     /// The newest leader, also after it was lost.
     newest: Mutex<Option<Leader>>,
     leader: watch::Sender<Option<Leader>>,
@@ -41,6 +44,7 @@ impl Route {
         Self {
             search: LeaderSearch::new(seeds),
             set_aside: watch::Sender::default(),
+            round_trip: watch::Sender::default(),
             newest: Mutex::default(),
             leader: watch::Sender::new(None),
         }
