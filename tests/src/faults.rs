@@ -27,8 +27,9 @@ const VARIABLE: &str = "AUREOLE_FAULTS_FILE";
 /// The variable in which it finds the file for its notes on writes and syncs.
 const NOTES: &str = "AUREOLE_NOTES_FILE";
 
-/// Numbers of eight bytes in the control file: five orders, five counts.
-const NUMBERS: usize = 10;
+/// Numbers of eight bytes in the control file: the orders, then five counts.
+const ORDERS: usize = 6;
+const NUMBERS: usize = ORDERS + 5;
 
 /// One node's faults: none at first.
 #[derive(Debug)]
@@ -61,6 +62,7 @@ enum Order {
     WriteError = 2,
     ClockOffset = 3,
     LookupDelay = 4,
+    Slept = 5,
 }
 
 // === impl Faults ===
@@ -167,6 +169,14 @@ impl Faults {
         self.order(Order::ClockOffset, by_ms)
     }
 
+    /// Sets the clocks as after a sleep of the machine. Only the monotonic one has stood still.
+    ///
+    /// # Errors
+    /// See [`Faults::slow_disk`].
+    pub fn wake_up_after(&self, sleep: Duration) -> anyhow::Result<()> {
+        self.order(Order::Slept, i64::try_from(sleep.as_secs())?)
+    }
+
     /// Ends all faults; what happened stays counted.
     ///
     /// # Errors
@@ -195,7 +205,7 @@ impl Faults {
             .as_chunks::<8>()
             .0
             .iter()
-            .skip(NUMBERS / 2)
+            .skip(ORDERS)
             .map(|number| u64::from_ne_bytes(*number));
         let mut next = || numbers.next().unwrap_or_default();
         Ok(FaultCounts {

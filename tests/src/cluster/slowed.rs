@@ -151,11 +151,11 @@ impl SlowCluster {
         })
     }
 
-    /// Makes a part of a process slow, or fast again with 0. Returns how often the process has been held up so far.
+    /// Makes a part of a process slow, or fast again with 0.
     ///
     /// # Errors
     /// When there is no such process.
-    pub fn slow(&self, name: &str, part: Part, amount: u64) -> anyhow::Result<u64> {
+    pub fn slow(&self, name: &str, part: Part, amount: u64) -> anyhow::Result<()> {
         let (faults, time) = (
             self.cluster.server(name)?.faults()?,
             Duration::from_millis(amount),
@@ -168,7 +168,16 @@ impl SlowCluster {
             Part::Names => faults.slow_lookups(time)?,
             Part::Store | Part::Postgres | Part::Redis => to_service.state().round_trip = time,
         }
-        let counts = faults.happened()?;
+        Ok(())
+    }
+
+    /// Returns how often a slow part has held up a process so far.
+    ///
+    /// # Errors
+    /// When there is no such process.
+    pub fn held_up(&self, name: &str) -> anyhow::Result<u64> {
+        let counts = self.cluster.server(name)?.faults()?.happened()?;
+        let [own, to_service] = &self.lines[name];
         Ok(counts.syncs_delayed
             + counts.lookups_delayed
             + own.state().delayed

@@ -1,6 +1,6 @@
 /* Loaded into a node by the testkit (LD_PRELOAD): makes the disk slow, hang, fail or fill up, look-ups slow, and the
- * wall clock wrong, as the control file says. The testkit writes the file's first half; this writes how
- * often each fault really happened into the second. The product itself knows nothing of it.
+ * wall clock wrong, as the control file says. The testkit writes the orders; this writes how
+ * often each fault really happened behind them. The product itself knows nothing of it.
  *
  * It also notes what stood in a file before each write, and how far each sync reached: so the testkit
  * can take back what no sync has reached, as a power cut does.
@@ -27,6 +27,7 @@ struct control {
     volatile int64_t write_errno;
     volatile int64_t clock_offset_ms;
     volatile int64_t lookup_delay_us;
+    volatile int64_t slept_s;
     volatile int64_t syncs_delayed;
     volatile int64_t syncs_failed;
     volatile int64_t writes_failed;
@@ -230,6 +231,7 @@ int clock_gettime(clockid_t clock, struct timespec *now) {
     REAL(clock_fn, "clock_gettime");
     int result = real(clock, now);
     int64_t offset = control->clock_offset_ms;
+    if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_BOOTTIME)) now->tv_sec += control->slept_s;
     if (result == 0 && offset && clock == CLOCK_REALTIME) {
         COUNT(clocks_shifted);
         int64_t nanos = now->tv_nsec + (offset % 1000) * 1000000;

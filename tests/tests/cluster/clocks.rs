@@ -1,6 +1,9 @@
 //! A clock that jumps under the leader, forth and back: deadlines move, nothing else.
 #![cfg(target_os = "linux")]
 
+use std::time::{Duration, UNIX_EPOCH};
+
+use aureole_client::rest::{KeyRequest, Role, Timestamp};
 use aureole_servers::Minio;
 use aureole_store::Digest;
 use aureole_tests::cluster::{Cluster, Layout, Store};
@@ -98,6 +101,41 @@ async fn a_proof_that_had_waited_for_an_hour_counts_when_it_is_made() -> anyhow:
         // The other one ended an hour ago.
         assert_eq!(frame["recent"]["done"], 1, "{frame}");
         Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+async fn a_key_for_an_hour_is_refused_after_the_machine_has_slept_for_twelve() -> anyhow::Result<()>
+{
+    let layout = Layout {
+        coordinators: 1,
+        workers: 0,
+        faults: true,
+        ..Layout::default()
+    };
+    let cluster = Cluster::start(layout).await?;
+    let now = u64::try_from(UNIX_EPOCH.elapsed()?.as_millis())?;
+    let request = KeyRequest {
+        tenant: "default".to_owned(),
+        role: Role::Auditor,
+        label: None,
+        expires_at: Some(Timestamp::from_millis(now + HOUR_MS.unsigned_abs())),
+    };
+    let admin = cluster.client("c1")?;
+    let guest = admin
+        .clone()
+        .with_key(&admin.create_key(&request).await?.secret);
+    guest.me().await?;
+    cluster
+        .server("c1")?
+        .faults()?
+        .wake_up_after(Duration::from_hours(12))?;
+    eventually("the key to be refused", || async {
+        let refusal = guest.me().await.err();
+        Ok(refusal
+            .filter(|it| it.problem().is_some_and(|it| it.status() == 401))
+            .map(drop))
     })
     .await
 }

@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 use anyhow::ensure;
 use aureole_client::rest::TenantRequest;
 use aureole_tests::cluster::{Cluster, Layout, Part, SlowCluster};
-use aureole_tests::{Random, eventually, http};
+use aureole_tests::{PATIENCE, Random, eventually, http};
+use tokio::time::timeout;
 
 const SYNC: Duration = Duration::from_secs(1);
 const ROUND_TRIP: Duration = Duration::from_millis(200);
@@ -164,10 +165,7 @@ async fn new_connections_and_an_election_wait_for_no_name_server() -> anyhow::Re
     }
     slowed.cluster.server_mut(&leader)?.kill()?;
     slowed.prove(&follower).await?;
-    ensure!(
-        slowed.slow(&follower, Part::Names, 0)? > 0,
-        "no look-up was slow"
-    );
+    ensure!(slowed.held_up(&follower)? > 0, "no look-up was slow");
     Ok(())
 }
 
@@ -184,5 +182,45 @@ async fn a_worker_behind_a_load_balancer_stays_joined() -> anyhow::Result<()> {
         .lines()
         .filter(|it| it.contains("joined the coordinators") && it.contains("localhost"));
     ensure!(joins.count() == 1 || slowed.reign().await != reign, "{log}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_worker_names_its_own_slow_disk_and_link() -> anyhow::Result<()> {
+    let slowed = with_one_worker(Part::Delay).await?;
+    let cluster = &slowed.cluster;
+    slowed.slow("w1", Part::Disk, 400)?;
+    slowed.slow("w1", Part::Delay, 400)?;
+    let page = |path| {
+        anyhow::Ok(String::from_utf8(
+            http::get(cluster.metrics("w1")?, path)?.body,
+        )?)
+    };
+    for (label, words) in [("disk", "a sync"), ("link", "a round trip")] {
+        let series = format!("aureole_slow_part_seconds{{member=\"worker\",part=\"{label}\"}}");
+        let sentence = format!("this worker is slow: {words}");
+        eventually(&sentence, || async {
+            let is_named = page("/metrics")?.contains(&series)
+                && page("/health/ready")?.contains(&sentence)
+                && cluster.server("w1")?.log()?.contains(&sentence);
+            Ok(is_named.then_some(()))
+        })
+        .await?;
+    }
+    Ok(())
+}
+
+/// The input travels for 14 s: to the leader, and from there to both followers.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_large_input_is_accepted_over_slow_lines_between_all_members() -> anyhow::Result<()> {
+    let slowed = with_one_worker(Part::Rate).await?;
+    let follower = slowed.cluster.follower().await?;
+    slowed.prove(&follower).await?;
+    for name in slowed.cluster.coordinators() {
+        slowed.slow(&name, Part::Rate, 5)?;
+    }
+    if let Some(id) = timeout(PATIENCE, slowed.submit(&follower, 3_000_000)).await? {
+        timeout(PATIENCE, slowed.finish(&follower, &id)).await??;
+    }
     Ok(())
 }

@@ -103,12 +103,10 @@ impl Cell {
             .all(|choices| choices.split(',').any(has))
     }
 
-    /// Returns how often these processes have been held up so far.
-    fn set(&self, cluster: &SlowCluster, names: &[String], amount: u64) -> anyhow::Result<u64> {
+    fn set(&self, cluster: &SlowCluster, names: &[String], amount: u64) -> anyhow::Result<()> {
         names
             .iter()
-            .map(|name| cluster.slow(name, self.part, amount))
-            .sum()
+            .try_for_each(|name| cluster.slow(name, self.part, amount))
     }
 
     /// Keeps up the fault until it is dropped.
@@ -128,11 +126,13 @@ impl Cell {
     }
 
     /// Makes tasks in pairs, so that both workers get some. Returns the time of the slowest pair and of the last.
+    /// It goes on until the fault has had an effect, because a rare call may fall between two bursts.
     async fn work(
         &self,
         cluster: &SlowCluster,
         gateway: &str,
         acknowledged: &RefCell<Vec<String>>,
+        had_effect: impl Fn() -> anyhow::Result<bool>,
     ) -> anyhow::Result<String> {
         let task = async |padding| {
             let Some(id) = cluster.submit(gateway, padding).await else {
@@ -150,7 +150,7 @@ impl Cell {
             tokio::try_join!(task(0), task(padding))?;
             let (last, is_first) = (submitted.elapsed(), slowest.is_zero());
             slowest = slowest.max(last);
-            if !is_first && began.elapsed() >= lasts {
+            if !is_first && began.elapsed() >= lasts && had_effect()? {
                 return Ok(format!("works, slowest {slowest:.1?}, last {last:.1?}"));
             }
         }
@@ -175,24 +175,30 @@ impl Cell {
         } else {
             &followers[1]
         };
-        let (acknowledged, before) = (RefCell::default(), self.set(cluster, &names, 0)?);
+        let held_up = || {
+            names
+                .iter()
+                .map(|name| cluster.held_up(name))
+                .sum::<anyhow::Result<u64>>()
+        };
+        let (acknowledged, before) = (RefCell::default(), held_up()?);
+        // A follower seldom calls a service, and a worker seldom syncs.
+        let had_effect =
+            || Ok(held_up()? > before || matches!(self.whom, Whom::Follower | Whom::Worker));
         let patience = if self.must_work { PATIENCE } else { TRIAL };
         let worked = tokio::select! {
             biased;
             Err(error) = self.disturb(cluster, &names) => return Err(error),
-            worked = timeout(patience, self.work(cluster, gateway, &acknowledged)) => worked.ok(),
+            worked = timeout(patience, self.work(cluster, gateway, &acknowledged, had_effect)) => worked.ok(),
         };
-        let held_up = self.set(cluster, &names, 0)? - before;
+        self.set(cluster, &names, 0)?;
+        let held_up = held_up()? - before;
+        ensure!(had_effect()?, "the fault had no effect");
         ensure!(
             worked.is_some() || !self.must_work,
             "new tasks do not finish"
         );
         let worked = worked.transpose()?.unwrap_or_else(|| "stops".to_owned());
-        // A follower seldom calls a service, and a worker's few syncs may all fall between two bursts.
-        ensure!(
-            held_up > 0 || matches!(self.whom, Whom::Follower | Whom::Worker),
-            "the fault had no effect"
-        );
 
         for id in acknowledged.take() {
             timeout(PATIENCE, cluster.finish(gateway, &id))
@@ -237,11 +243,7 @@ impl Cell {
         let mut leaders = Vec::from_iter(reigns.into_values());
         leaders.dedup();
         let changes = leaders.len() - 1;
-        // Beyond the limits, heartbeats come too late for any leader to stay.
-        ensure!(
-            changes <= 2 || !self.must_work,
-            "{seen}, but the leaders were {leaders:?}"
-        );
+        ensure!(changes <= 2, "{seen}, but the leaders were {leaders:?}");
         Ok(format!("{seen}, {changes} changes of leader"))
     }
 }

@@ -1,5 +1,8 @@
 //! Registries as providers host them: with token services, rate limits and outages. A proxy adds those to a real one.
 
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use aureole_sdk::Plugin as _;
@@ -173,6 +176,31 @@ async fn each_usual_login_works_and_a_missing_one_is_named() -> anyhow::Result<(
             ),
         }
     }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dockers_credential_store_wins_over_a_stale_login_in_its_file() -> anyhow::Result<()> {
+    let (proxy, operator) = (Proxy::start().await?, Operator::new()?);
+    let (folder, helper) = (operator.folder.path(), "docker-credential-ours");
+    proxy.follow(false, true, Vec::new());
+    let answer = json!({"Username": Registry::USER, "Secret": Registry::PASSWORD});
+    operator.write(
+        helper,
+        format!("#!/bin/sh\nread -r server\necho '{answer}'\n"),
+    )?;
+    fs::set_permissions(folder.join(helper), fs::Permissions::from_mode(0o700))?;
+    let stale = json!({&proxy.address: {"auth": BASE64_STANDARD.encode("gone:stale")}});
+    operator.write(
+        "config.json",
+        json!({"auths": stale, "credsStore": "ours"}).to_string(),
+    )?;
+    let published = Command::new(aureole_tests::binary()?)
+        .args(proxy.publish("merkle.wasm").split(' '))
+        .current_dir(folder)
+        .envs([("PATH", folder), ("DOCKER_CONFIG", folder)])
+        .output()?;
+    assert!(published.status.success(), "{published:?}");
     Ok(())
 }
 

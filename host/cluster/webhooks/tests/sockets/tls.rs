@@ -62,7 +62,10 @@ fn rules(port: u16) -> Rules {
 
 async fn send(name_of_certificate: &str, trusted: bool) -> Result<u16, SendError> {
     let (address, file) = receiver(name_of_certificate).await;
-    let file = trusted.then(|| file.path());
+    send_to(address, trusted.then(|| file.path())).await
+}
+
+async fn send_to(address: SocketAddr, file: Option<&std::path::Path>) -> Result<u16, SendError> {
     let sender = Sender::new(
         rules(address.port()),
         ScriptedResolver::new(&["127.0.0.1"]),
@@ -89,6 +92,26 @@ async fn an_untrusted_certificate_or_one_for_another_host_is_refused() {
         let error = send(name, trusted).await.unwrap_err();
         assert_eq!(error.failure(), Failure::Tls, "{name}: {error}");
     }
+}
+
+/// The machine's store is chosen by the environment, so this test sends from a second process of itself.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_authority_that_the_machine_trusts_needs_no_setting() {
+    const RECEIVER: &str = "AUREOLE_TEST_RECEIVER";
+    if let Ok(address) = std::env::var(RECEIVER) {
+        return assert_eq!(send_to(address.parse().unwrap(), None).await.unwrap(), 202);
+    }
+    let (address, file) = receiver("hooks.example").await;
+    let sender = std::process::Command::new(std::env::current_exe().unwrap())
+        .args([
+            "--exact",
+            "tls::an_authority_that_the_machine_trusts_needs_no_setting",
+        ])
+        .env(RECEIVER, address.to_string())
+        .env("SSL_CERT_FILE", file.path())
+        .output();
+    let printed = String::from_utf8(sender.unwrap().stdout).unwrap();
+    assert!(printed.contains(" 1 passed"), "{printed}");
 }
 
 #[test]
