@@ -35,7 +35,13 @@ impl<F: Field> Rules<'_, F> {
                 None => scrambled(F::from(class as u64)),
             };
             if let Some((rule, other, speed)) = self.judge(class, &speeds) {
-                if !std::mem::replace(&mut is_reported[drivers[class]], true) && !facts.is_explained
+                // The verifier sees a public operand, so it needs no range check.
+                let is_given = rule == Rule::Small
+                    && self.echelon.is_free(class)
+                    && self.equations.cells.classes[class].is_public;
+                if !std::mem::replace(&mut is_reported[drivers[class]], true)
+                    && !facts.is_explained
+                    && !is_given
                 {
                     self.suspect(rule, class, other);
                 }
