@@ -4,7 +4,7 @@ use aureole_store::{Depot, Secret};
 use aureole_worker::{ChildCommand, Sandboxes, SandboxesConfig};
 
 use crate::author::Author;
-use crate::ports::{begin, team};
+use crate::ports::{CARGO_TEST, begin, run, team};
 
 const CIRCUITS: &str = include_str!("../../../host/prove/patcher/tests/command/base/circuit.rs");
 
@@ -43,6 +43,11 @@ impl Plugin<Fr> for Random {
 }
 
 aureole_sdk::export!(Over<Random, Fr>);
+
+#[test]
+fn the_circuit_is_recorded_natively() {
+    aureole_sdk::native::check::<aureole_sdk::Over<Random, Fr>>("[1]").unwrap();
+}
 "#;
 
 /// Builds the port. Returns whether it has the edits, and the bytes of some circuits and witnesses.
@@ -87,6 +92,8 @@ async fn the_edits_and_the_sdks_allocator_change_no_circuit_and_no_witness() -> 
     author.write("port/src/lib.rs", PLUGIN)?;
     let (is_edited, ours) = answers(&author).await?;
     assert!(is_edited);
+    let tested = run(&author, "port", CARGO_TEST)?;
+    assert!(tested.contains(" 1 passed"), "{tested}");
 
     author.edit(
         "port/Cargo.toml",

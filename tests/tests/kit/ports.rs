@@ -10,6 +10,10 @@ use crate::author::{Author, checkout, ran};
 pub(crate) const HALO2: &str = "halo2_proofs = { version = \"0.4\", default-features = false }\n";
 pub(crate) const AXIOM: &str = "halo2_proofs = { package = \"halo2-axiom\", version = \"0.5\" }\n";
 
+/// With the settings of `judge.sh`, whose build it shares.
+pub(crate) const CARGO_TEST: &str =
+    "cargo test --config=profile.dev.debug=false --config=profile.dev.package.'*'.opt-level=0";
+
 /// Runs a command of words without spaces in a folder of the author's.
 pub(crate) fn run(author: &Author, folder: &str, command: &str) -> anyhow::Result<String> {
     let mut words = command.split(' ');

@@ -89,6 +89,45 @@ fn a_check_ends_at_the_refusal_with_its_code_and_what_to_do() -> anyhow::Result<
 }
 
 #[test]
+fn an_author_is_told_the_cure_for_each_usual_mistake() -> anyhow::Result<()> {
+    let author = Author::of("circles", None)?;
+    let squared =
+        "meta.create_gate(\"twice\", |it| [it.query_selector(step) * it.query_selector(step)]);";
+    for (file, right, wrong, cure) in [
+        ("plugin", "K::Auto", "K::Fixed(2)", "return `K::Auto`"),
+        (
+            "circuit",
+            "meta.enable_equality(public);",
+            "/* no equality */",
+            "Call `meta.enable_equality`",
+        ),
+        (
+            "circuit",
+            "meta.enable_constant(constants);",
+            "/* no constants */",
+            "Call `meta.enable_constant`",
+        ),
+        (
+            "circuit",
+            "let step = meta.selector();",
+            &format!("let step = meta.selector(); {squared}"),
+            "complex_selector",
+        ),
+    ] {
+        let file = format!("circles/src/{file}.rs");
+        author.edit(&file, right, wrong)?;
+        let checked = author.run(&["plugin", "check", "circles"])?;
+        let said = checked.stdout + &checked.stderr;
+        assert!(
+            said.contains(cure) && !said.contains("the plugin's author"),
+            "{said}"
+        );
+        author.edit(&file, wrong, right)?;
+    }
+    Ok(())
+}
+
+#[test]
 fn a_check_of_parameters_refuses_them_where_a_node_would() -> anyhow::Result<()> {
     let author = Author::new(None)?;
     author.write("params.json", r#"{"depth": 33}"#)?;
