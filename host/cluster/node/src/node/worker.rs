@@ -153,6 +153,17 @@ fn kept_name(path: &Path) -> io::Result<String> {
     Ok(name)
 }
 
+/// Records the time of each heartbeat, and logs the slow parts of a worker whose process has no coordinator.
+pub(super) async fn watch_speed(monitor: WorkerMonitor, speeds: Speeds) {
+    loop {
+        tokio::time::sleep(SPEED_EVERY).await;
+        if let Some(took) = monitor.take_round_trip() {
+            speeds.record(TimedPart::Link, took);
+        }
+        speeds.log_slow_parts(None);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     //! A worker keeps its name, and recovers from an empty name file.
@@ -172,16 +183,5 @@ mod tests {
         let second = kept_name(&path).unwrap();
         assert!(WorkerId::new(second.as_str()).is_ok(), "{second:?}");
         assert_eq!(kept_name(&path).unwrap(), second);
-    }
-}
-
-/// Records the time of each heartbeat, and logs the slow parts of a worker whose process has no coordinator.
-pub(super) async fn watch_speed(monitor: WorkerMonitor, speeds: Speeds) {
-    loop {
-        tokio::time::sleep(SPEED_EVERY).await;
-        if let Some(took) = monitor.take_round_trip() {
-            speeds.record(TimedPart::Link, took);
-        }
-        speeds.log_slow_parts(None);
     }
 }
