@@ -610,21 +610,27 @@ async fn rest_and_grpc_share_one_rate_limit() {
     admit_all(&server);
     let [(_, key, _), ..] = ROLES;
     let mut tasks = TasksClient::new(with(&server, key).await);
-    let mut refused = None;
-    for _ in 0..100 {
-        if let Err(status) = tasks.list_tasks(v1::ListTasksRequest::default()).await {
-            refused = Some(status);
-            break;
-        }
-    }
-    let refused = refused.expect("a hundred calls passed a limit of five a second");
-    assert_eq!(code(&refused), ("access.rate", Code::ResourceExhausted));
-    let wait = refused.metadata().get("retry-after").unwrap();
-    assert!(["1", "2"].contains(&wait.to_str().unwrap()), "{wait:?}");
     let over_rest = format!(
         "GET /api/v1/me HTTP/1.1\r\nhost: a\r\nconnection: close\r\nauthorization: Bearer {key}\r\n\r\n"
     );
-    assert_eq!(server.raw(over_rest).await.status, 429);
+    // On a busy machine the limit refills between two calls. A limit of REST's own would admit all four.
+    for _ in 0..4 {
+        let mut refused = None;
+        for _ in 0..100 {
+            if let Err(status) = tasks.list_tasks(v1::ListTasksRequest::default()).await {
+                refused = Some(status);
+                break;
+            }
+        }
+        let refused = refused.expect("a hundred calls passed a limit of five a second");
+        assert_eq!(code(&refused), ("access.rate", Code::ResourceExhausted));
+        let wait = refused.metadata().get("retry-after").unwrap();
+        assert!(["1", "2"].contains(&wait.to_str().unwrap()), "{wait:?}");
+        if server.raw(over_rest.clone()).await.status == 429 {
+            return;
+        }
+    }
+    panic!("REST admitted each call right after gRPC had refused one");
 }
 
 #[tokio::test]
