@@ -64,6 +64,8 @@ pub(crate) struct Rules<'a, F> {
     echelon: Echelon<F>,
     facts: Vec<Facts>,
     constants: HashMap<Magnitude, Cell>,
+    /// The classes of the second phase come last, from this one on.
+    first_late: usize,
     pub(crate) suspects: Vec<Suspect>,
     /// The classes that the prover chooses.
     pub(crate) free: Vec<usize>,
@@ -77,7 +79,14 @@ impl<'a, F: Field> Rules<'a, F> {
         equations: &'a Equations<F>,
         effort: &'a Effort,
     ) -> Result<Self, Stop> {
-        let count = equations.cells.classes.len();
+        let (count, phases) = (
+            equations.cells.classes.len(),
+            search.circuit.circuit().phases(),
+        );
+        let first_late = equations.cells.classes.partition_point(|class| {
+            let column = class.cell.0;
+            column.kind != ColumnKind::Advice || phases.of_column(column.index as usize) == 0
+        });
         let mut rules = Self {
             search,
             equations,
@@ -85,6 +94,7 @@ impl<'a, F: Field> Rules<'a, F> {
             echelon: Echelon::new(count),
             facts: vec![Facts::default(); count],
             constants: HashMap::new(),
+            first_late,
             suspects: Vec::new(),
             free: Vec::new(),
         };
@@ -154,11 +164,8 @@ impl<'a, F: Field> Rules<'a, F> {
     }
 
     fn eliminate(&mut self) -> Result<(), Stop> {
-        let (equations, phases) = (self.equations, self.search.circuit.circuit().phases());
-        let is_late = |class: usize| {
-            let column = equations.cells.classes[class].cell.0;
-            column.kind == ColumnKind::Advice && phases.of_column(column.index as usize) > 0
-        };
+        let (equations, first_late) = (self.equations, self.first_late);
+        let is_late = |class: usize| class >= first_late;
         let mut sums = equations.linear(self.search.circuit.shape().rows_usable);
         let challenged = sums.extract_if(.., |(program, sum)| {
             equations.programs[*program].1.has_challenge || is_late(sum[sum.len() - 1].0)
@@ -177,7 +184,7 @@ impl<'a, F: Field> Rules<'a, F> {
             self.facts[term.0].is_compared = true;
             self.echelon.insert(&[term], self.effort)?;
         }
-        for class in (1..self.facts.len()).rev().take_while(|it| is_late(*it)) {
+        for class in first_late..self.facts.len() {
             self.facts[class].is_compared = !self.echelon.is_free(class);
         }
         sums.iter()

@@ -40,6 +40,9 @@ impl<F: Field> Rules<'_, F> {
             twins.iter().for_each(|it| is_seen[*it] = true);
             twins.reverse();
             let size = self.facts[last].size;
+            if size.is_unique() {
+                self.compare_late(&twins);
+            }
             if !size.is_rare() {
                 self.compare_common(&twins, knows_input);
             } else if !self.constants.contains_key(&size)
@@ -54,6 +57,27 @@ impl<F: Field> Rules<'_, F> {
     fn is_open(&self, class: usize) -> bool {
         let facts = &self.facts[class];
         !(facts.is_input || facts.is_explained || facts.is_compared)
+    }
+
+    /// In the second phase, a comparison under a challenge seems to hold a value that lacks its copy. But a needed value
+    /// is in two constraints: one computes it, and one uses it.
+    fn compare_late(&mut self, twins: &[usize]) {
+        let (equations, first_late) = (self.equations, self.first_late);
+        for &class in twins.iter().filter(|it| **it >= first_late) {
+            let [reader] = *equations.readers(class) else {
+                continue;
+            };
+            let is_elsewhere = |twin: &&usize| equations.reads(reader).all(|it| it != **twin);
+            if !self.facts[class].is_explained
+                && let Some(twin) = twins.iter().find(is_elsewhere)
+            {
+                self.suspect(
+                    Rule::Untied,
+                    class,
+                    Some(equations.cells.classes[*twin].cell),
+                );
+            }
+        }
     }
 
     fn compare_rare(&mut self, twins: &[usize]) {

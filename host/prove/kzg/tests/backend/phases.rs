@@ -252,10 +252,22 @@ fn the_audit_trusts_a_comparison_under_a_challenge_and_reports_its_dropped_copie
         column.kind == aureole_ir::ColumnKind::Advice
             && whole.phases().of_column(column.index as usize) == 1
     };
+    let ends = |it: &aureole_ir::Copy| {
+        [
+            (it.left_column, it.left_row),
+            (it.right_column, it.right_row),
+        ]
+    };
+    let is_fixed = |(position, _): &(u32, u32)| {
+        whole.constraint_system.permutation[*position as usize].kind
+            == aureole_ir::ColumnKind::Fixed
+    };
+    // Each product begins with the constant 1, and the manual says that a forgotten copy of 1 is missed.
+    let all = whole.layout.copies.iter().map(ends);
+    let constants = Vec::from_iter(all.filter(|it| it.iter().any(is_fixed)).flatten());
+    let is_due = |cell: &(u32, u32)| is_late(cell.0) && !constants.contains(cell);
     let copies = whole.layout.copies.iter().enumerate();
-    let late = Vec::from_iter(
-        copies.filter(|(_, it)| is_late(it.left_column) && is_late(it.right_column)),
-    );
+    let late = Vec::from_iter(copies.filter(|(_, it)| ends(it).iter().all(is_due)));
     assert!(late.len() > 8);
     for (index, copy) in late {
         let mut mutant = whole.clone();
