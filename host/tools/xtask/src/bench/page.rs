@@ -227,6 +227,8 @@ impl Row {
     fn margin(&self) -> Option<f64> {
         let figure = self.figure?;
         match self.promise.target {
+            // A target of zero has no ratio.
+            Target::AtMost(0.0) => Some(f64::from(figure <= 0.0)),
             // Less than nothing added is as good as a hair's breadth.
             Target::AtMost(most) => Some(most / figure.max(most / 16.0)),
             Target::AtLeast(least) => Some((figure / least).max(1.0 / 16.0)),
