@@ -69,7 +69,7 @@ struct Answer {
     report: Report,
     /// The probe's findings again, for programs that do not know `findings`.
     groups: Vec<Value>,
-    /// The findings that are left out, of which there are none.
+    /// Always 0, because every finding is listed. Programs for earlier releases read it.
     more: u64,
     /// Where it was asked for.
     freedom: Option<DegreesOfFreedom>,
