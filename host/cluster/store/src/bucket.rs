@@ -26,6 +26,8 @@ mod objects;
 #[cfg(feature = "services")]
 mod resolver;
 #[cfg(feature = "services")]
+mod resume;
+#[cfg(feature = "services")]
 mod s3;
 
 use std::io;

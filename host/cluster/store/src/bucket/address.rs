@@ -86,12 +86,23 @@ mod http {
 
     use super::{Address, BlobFile, Body};
     use crate::IdleTimer;
+    use crate::bucket::resume::resuming;
     use crate::limits::{S3_PATIENCE, S3_SLOW_PATIENCE, unseen_time};
 
     pub(super) async fn get(address: &Address) -> io::Result<Body> {
+        let (first, address) = (get_from(address.clone(), 0).await?, address.clone());
+        Ok(resuming(first, move |offset| {
+            get_from(address.clone(), offset)
+        }))
+    }
+
+    async fn get_from(address: Address, offset: u64) -> io::Result<Body> {
         let client = client().read_timeout(S3_SLOW_PATIENCE).build();
-        let request = client.map_err(hide_url)?.get(&address.url);
-        let parts = send(request, address).await?.bytes_stream();
+        let mut request = client.map_err(hide_url)?.get(&address.url);
+        if offset > 0 {
+            request = request.header(reqwest::header::RANGE, format!("bytes={offset}-"));
+        }
+        let parts = send(request, &address).await?.bytes_stream();
         Ok(parts.map_err(hide_url).boxed())
     }
 
@@ -120,7 +131,7 @@ mod http {
         }
         let response = request.send().await.map_err(hide_url)?;
         let kind = match response.status() {
-            StatusCode::OK => return Ok(response),
+            StatusCode::OK | StatusCode::PARTIAL_CONTENT => return Ok(response),
             StatusCode::BAD_REQUEST => io::ErrorKind::InvalidData,
             _ => io::ErrorKind::Other,
         };

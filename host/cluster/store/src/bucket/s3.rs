@@ -19,8 +19,8 @@ use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey, Checksum};
 use object_store::path::Path;
 use object_store::signer::{HeaderName, Method, SignedUrlOptions, Signer as _};
 use object_store::{
-    BackoffConfig, ClientConfigKey, ClientOptions, MultipartUpload, ObjectMeta, ObjectStore as _,
-    ObjectStoreExt as _, PutMode, RetryConfig, RetryError,
+    BackoffConfig, ClientConfigKey, ClientOptions, GetOptions, MultipartUpload, ObjectMeta,
+    ObjectStore as _, ObjectStoreExt as _, PutMode, RetryConfig, RetryError,
 };
 use tokio_rustls::rustls::crypto::ring;
 
@@ -29,6 +29,7 @@ use super::credentials::RotatingKey;
 use super::health::Requests;
 use super::objects::{Body, Object, Objects, S3Config};
 use super::resolver::CachingResolver;
+use super::resume::resuming;
 use crate::depot::BlobFile;
 use crate::limits::{
     ADDRESS_VALID_FOR, S3_ERROR_CHARS_MAX, S3_PART_BYTES, S3_PARTS_AT_ONCE, S3_PATIENCE,
@@ -135,6 +136,31 @@ impl S3 {
         put.map_err(|_| late(patience))?
     }
 
+    /// Returns an object's length, and its bytes or a range of them. Only silence ends the body early.
+    async fn read(&self, key: &str, range: Option<Range<u64>>) -> io::Result<(u64, Body)> {
+        let (store, path) = (self.store.clone(), self.path(key));
+        let first = store.get_opts(&path, GetOptions::new().with_range(range));
+        let found = self.ask("get", first).await?;
+        let (bytes, range) = (found.meta.size, found.range.clone());
+        // The rest must be of the same version of the object.
+        let same = GetOptions::new().with_if_match(found.meta.e_tag.clone());
+        let body = resuming(paced(S3_PATIENCE, found.into_stream()), move |offset| {
+            let rest = range.start + offset..range.end;
+            let (store, path, rest) = (
+                store.clone(),
+                path.clone(),
+                same.clone().with_range(Some(rest)),
+            );
+            async move {
+                let found = within(S3_PATIENCE, store.get_opts(&path, rest)).await?;
+                Ok(paced(S3_PATIENCE, found.into_stream()))
+            }
+        });
+        let requests = self.requests.clone();
+        let body = body.inspect_err(move |_| requests.count_break("get"));
+        Ok((bytes, body.boxed()))
+    }
+
     /// Makes a small request, and counts it.
     async fn ask<T>(
         &self,
@@ -200,18 +226,12 @@ impl Objects for S3 {
     }
 
     async fn get(&self, key: &str) -> io::Result<Option<(u64, Body)>> {
-        let found = optional(self.ask("get", self.store.get(&self.path(key))).await)?;
-        let requests = self.requests.clone();
-        Ok(found.map(|found| {
-            let (bytes, body) = (found.meta.size, paced(S3_PATIENCE, found.into_stream()));
-            let body = body.inspect_err(move |_| requests.count_break("get"));
-            (bytes, body.boxed())
-        }))
+        optional(self.read(key, None).await)
     }
 
     async fn get_range(&self, key: &str, range: Range<u64>) -> io::Result<Bytes> {
-        self.ask("get", self.store.get_range(&self.path(key), range))
-            .await
+        let (_, body) = self.read(key, Some(range)).await?;
+        Ok(body.try_collect::<Vec<_>>().await?.concat().into())
     }
 
     async fn head(&self, key: &str) -> io::Result<Option<Object>> {

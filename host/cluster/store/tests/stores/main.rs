@@ -2,6 +2,7 @@
 #![cfg(feature = "services")]
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod lines;
 mod providers;
 
 use std::io::Cursor;
