@@ -1,5 +1,5 @@
 //! Rolling restarts while tasks flow: from one program to this build, back while that is possible,
-//! and forward again. Only the test that starts from the released program proves an upgrade.
+//! and forward again. Only the tests that start from the released program prove an upgrade.
 
 #![cfg(target_os = "linux")]
 
@@ -7,6 +7,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use aureole_store::Blobs as _;
 use aureole_tests::cluster::Layout;
 use aureole_tests::{binary, released_binary};
 
@@ -40,6 +41,42 @@ async fn an_upgrade_from_the_released_program_and_back_loses_nothing() -> anyhow
 #[ignore = "builds the released program, unless AUREOLE_RELEASED names it"]
 async fn an_upgrade_from_the_released_program_verifies_with_either_leader() -> anyhow::Result<()> {
     crate::verifying::with_either_leader().await
+}
+
+#[tokio::test]
+#[ignore = "builds the released program, unless AUREOLE_RELEASED names it"]
+async fn an_upgrade_from_the_released_program_stores_and_elects_with_either_leader()
+-> anyhow::Result<()> {
+    let layout = Layout {
+        program: Some(released_binary()?),
+        ..Layout::default()
+    };
+    rounds(layout, async |cluster, random| {
+        // Every majority has a member of the released program, which takes no blob in parts.
+        for name in ["c1", "w1"] {
+            let server = cluster.server_mut(name)?;
+            server.stop(END)?;
+            server.switch_to(None);
+            cluster.start_server(name)?;
+            cluster.ready().await?;
+        }
+        let traffic = clients(cluster, calm(u64::MAX), random);
+        for (leader, other) in [("c1", "c2"), ("c2", "c1")] {
+            cluster.hand_over(leader).await?;
+            let blob = format!("stored through {leader}").repeat(100_000);
+            let writer = cluster.blobs_at(leader).await?;
+            let digest = writer.put(blob.clone().into()).await?;
+            cluster.server_mut(leader)?.kill()?;
+            traffic.goes_on(5).await?;
+            let reader = cluster.blobs_at(other).await?;
+            assert!(reader.get(&digest, blob.len() as u64).await? == blob);
+            cluster.start_server(leader)?;
+            cluster.ready().await?;
+        }
+        let recorded = traffic.stop()?;
+        ends_well(cluster, &recorded).await
+    })
+    .await
 }
 
 async fn roll(before: PathBuf) -> anyhow::Result<()> {
