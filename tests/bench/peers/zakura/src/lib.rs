@@ -21,6 +21,10 @@ mod product {
 }
 
 #[path = "../../../../../plugins/sdk/src"]
+#[allow(
+    unfulfilled_lint_expectations,
+    reason = "the SDK's public types are private here"
+)]
 mod sdk {
     pub(crate) mod phases;
     pub(crate) mod record;
