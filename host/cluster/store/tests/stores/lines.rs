@@ -79,11 +79,16 @@ async fn a_download_resumes_as_often_as_its_line_breaks() {
 async fn a_part_that_keeps_arriving_may_take_longer_than_a_silent_store_gets() {
     let (minio, machine, blob) = (Minio::start().unwrap(), Machine::new(), blob());
     let stored = machine.bucket(&minio, "one", "us").put(blob.clone()).await;
-    let line = Line {
-        tick: Duration::from_millis(200),
-        breaks_after: u64::MAX,
-    };
-    let bucket = machine.bucket_with(&line.to(&minio).await, "us");
-    let (_, part) = bucket.range(&stored.unwrap(), 0, u64::MAX).await.unwrap();
-    assert!(part == blob);
+    let digest = stored.unwrap();
+    // The part then takes 3, 6 and 12 s.
+    let reads = [100, 200, 400].map(async |milliseconds| {
+        let line = Line {
+            tick: Duration::from_millis(milliseconds),
+            breaks_after: u64::MAX,
+        };
+        let bucket = machine.bucket_with(&line.to(&minio).await, "us");
+        let (_, part) = bucket.range(&digest, 0, u64::MAX).await.unwrap();
+        assert!(part == blob);
+    });
+    futures::future::join_all(reads).await;
 }
