@@ -32,6 +32,9 @@ standard text of its licence applies.
 
 ";
 
+/// Stands for the licence of a crate whose manifest names only a file.
+const UNNAMED: &str = "see its text below";
+
 /// How the names of files begin that hold a licence or the notice that one asks for.
 const NAMES: [&str; 6] = [
     "LICENSE",
@@ -75,7 +78,7 @@ const PLUGINS: Build = Build {
 };
 
 struct Library {
-    /// Its licence as an SPDX expression.
+    /// Its licence as an SPDX expression, or [`UNNAMED`].
     licence: String,
     /// Its authors and its repository.
     credit: String,
@@ -213,7 +216,7 @@ fn compiled_in(workspace: &Path, build: &Build) -> anyhow::Result<BTreeMap<Strin
             credit.extend(package["repository"].as_str());
             let library = Library {
                 credit: credit.join(", "),
-                licence: text("license").to_owned(),
+                licence: package["license"].as_str().unwrap_or(UNNAMED).to_owned(),
                 folder: Path::new(text("manifest_path")).with_file_name(""),
             };
             libraries.insert(format!("{name} {version}"), library);
