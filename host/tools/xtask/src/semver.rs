@@ -32,6 +32,13 @@ const INTERNAL: [&str; 6] = [
 const RUSTDOC: &str = "#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc \"$@\" -Zunstable-options --output-format=json \
                        --document-private-items --document-hidden-items --cap-lints=allow\n";
 
+/// A library that a user's program can depend on.
+struct Library {
+    /// The id of its package.
+    package: String,
+    name: String,
+}
+
 /// Fails if a program that compiled with the release may no longer compile.
 pub(crate) fn run(workspace: &Path) -> anyhow::Result<()> {
     let tool = install(workspace)?;
@@ -42,7 +49,7 @@ pub(crate) fn run(workspace: &Path) -> anyhow::Result<()> {
 
     shell::step(&format!("comparing them with those of {RELEASE}"));
     let mut broken = Vec::new();
-    for name in public_crates(&sources)? {
+    for Library { name, .. } in public_libraries(&sources)? {
         let mut check = Command::new(&tool);
         check.args(["semver-checks", "--release-type=minor"]);
         for (flag, folder) in [
@@ -112,7 +119,7 @@ fn released(workspace: &Path) -> anyhow::Result<(PathBuf, PathBuf)> {
     Ok((sources, documents))
 }
 
-/// Writes the JSON of all libraries of a workspace into a folder.
+/// Writes the JSON of a workspace's public libraries into a folder.
 fn document(workspace: &Path, sources: &Path, out: &Path) -> anyhow::Result<()> {
     let target = workspace.join("target");
     let (rustdoc, written) = (target.join("tools/rustdoc-json"), target.join("doc"));
@@ -123,25 +130,33 @@ fn document(workspace: &Path, sources: &Path, out: &Path) -> anyhow::Result<()> 
         fs::remove_dir_all(folder)?;
     }
     let mut doc = shell::cargo(sources);
-    doc.args(["doc", "--workspace", "--lib", "--no-deps", "--target-dir"]);
-    shell::run(doc.arg(&target).env("RUSTDOC", rustdoc))?;
+    doc.args(["doc", "--lib", "--no-deps", "--target-dir"]);
+    // This package gives the dependencies the features with which clippy has checked them.
+    doc.arg(&target).arg("--package=aureole-features");
+    for library in public_libraries(sources)? {
+        doc.args(["--package", &library.package]);
+    }
+    shell::run(doc.env("RUSTDOC", rustdoc))?;
     Ok(fs::rename(written, out)?)
 }
 
-/// The names of the libraries that a user's program can depend on.
-fn public_crates(sources: &Path) -> anyhow::Result<Vec<String>> {
+fn public_libraries(sources: &Path) -> anyhow::Result<Vec<Library>> {
     let metadata = shell::metadata(sources, &["--no-deps"])?;
     let packages = metadata["packages"].as_array().into_iter().flatten();
-    let targets = packages.flat_map(|package| package["targets"].as_array().into_iter().flatten());
-    let public = targets.filter_map(|target| {
-        let file = Path::new(target["src_path"].as_str()?);
-        let is_internal = INTERNAL
-            .iter()
-            .any(|folder| file.starts_with(sources.join(folder)));
-        (file.ends_with("src/lib.rs") && !is_internal)
-            .then_some(target["name"].as_str()?.to_owned())
+    let public = packages.filter_map(|package| {
+        let target = package["targets"].as_array()?.iter().find(|target| {
+            let file = Path::new(target["src_path"].as_str().unwrap_or_default());
+            let is_internal = INTERNAL
+                .iter()
+                .any(|folder| file.starts_with(sources.join(folder)));
+            file.ends_with("src/lib.rs") && !is_internal
+        })?;
+        Some(Library {
+            package: package["id"].as_str()?.to_owned(),
+            name: target["name"].as_str()?.to_owned(),
+        })
     });
-    let public: Vec<String> = public.collect();
-    ensure!(!public.is_empty(), "the release has no library");
+    let public = Vec::from_iter(public);
+    ensure!(!public.is_empty(), "{} has no library", sources.display());
     Ok(public)
 }
