@@ -32,7 +32,7 @@ impl Original {
         if !self.package.targets.iter().any(is_library) {
             let reason = format!(
                 "the crate `{}` has no library that a plugin can use: make the circuit public in its src/lib.rs. If its \
-         Cargo.toml sets `crate-type` below [lib], add \"rlib\" there",
+                 Cargo.toml sets `crate-type` below [lib], add \"rlib\" there",
                 self.name
             );
             return Err(Error::NotPortable { reason });
@@ -135,7 +135,7 @@ fn of_native(tree: &Tree, package: &Package) -> Option<String> {
     let of_proptest = match way.contains(&"proptest") {
         true => {
             ", such as `test-dependencies` of halo2_gadgets. If the circuit needs that feature but no code of \
-                 proptest, patch proptest with an empty crate in the plugin's Cargo.toml, and list it in `may-differ`"
+             proptest, patch proptest with an empty crate in the plugin's Cargo.toml, and list it in `may-differ`"
         }
         false => "",
     };
@@ -153,14 +153,14 @@ fn of_c(tree: &Tree, package: &Package) -> Option<String> {
     ways.retain(|way| way.last().is_some_and(|name| !WITHOUT_C.contains(name)));
     let ways = Vec::from_iter(ways.iter().map(|way| way.join(" -> ")));
     (!ways.is_empty()).then(|| {
-            format!(
-                "these dependencies have code in C, and the plugin's toolchain compiles only Rust for the sandbox:\n  \
+        format!(
+            "these dependencies have code in C, and the plugin's toolchain compiles only Rust for the sandbox:\n  \
              - {}\nTurn off the features that bring them, or move the circuit into a crate without them. Or use \
              `aureole-patch` in place of a plugin: it gives your own program Aureole's prover, if that uses a \
              release of Zcash's halo2 or of halo2-axiom",
-                ways.join("\n  - ")
-            )
-})
+            ways.join("\n  - ")
+        )
+    })
 }
 
 /// The halo2 that was found below the package `id`, or why no plugin can prove the crate's circuits.
