@@ -131,8 +131,9 @@ fn document(workspace: &Path, sources: &Path, out: &Path) -> anyhow::Result<()> 
     }
     let mut doc = shell::cargo(sources);
     doc.args(["doc", "--lib", "--no-deps", "--target-dir"]);
-    // This package gives the dependencies the features with which clippy has checked them.
-    doc.arg(&target).arg("--package=aureole-features");
+    // These two turn on the libraries' optional parts, and give the dependencies the features that clippy has checked.
+    doc.arg(&target);
+    doc.args(["--package=aureole-cli", "--package=aureole-features"]);
     for library in public_libraries(sources)? {
         doc.args(["--package", &library.package]);
     }
