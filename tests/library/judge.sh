@@ -66,7 +66,8 @@ whole_workspaces() {
     cp suites/halo2-ecc-0.5/configs/secp256k1/bench_ecdsa{.t,}.config
     skip_optimising
     patched_workspace
-    if grep '^Left unpatched' aureole-patch.log >&2; then exit 1; fi
+    # Only halo2-base's feature `cuda` brings the halo2 for GPUs, and no step turns it on.
+    if grep '^Left unpatched' aureole-patch.log | grep -v ' halo2-axiom-gpu ' >&2; then exit 1; fi
 }
 
 # snark-verifier starts `solc`, and its contracts name this version.
