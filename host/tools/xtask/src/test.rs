@@ -13,7 +13,7 @@ use std::time::Instant;
 use anyhow::ensure;
 
 use crate::{demo, lint, shell, tidy};
-use batch::Batch;
+use batch::{Batch, Outcome};
 use record::Record;
 use runner::Runner;
 use table::{Suite, Table};
@@ -66,7 +66,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         let record = Record::new(workspace);
         suites.retain(|suite| record.get(&suite.name).is_none());
     }
-    let (mut failed, mut skips) = (Vec::new(), Vec::new());
+    let (mut failed, mut failures, mut skips) = (Vec::new(), String::new(), Vec::new());
     // The gate's suites share the processors: some wait while others compute.
     for suites in suites.chunk_by(|one, next| one.gate && next.gate) {
         let (record, begun) = (Record::new(workspace), Instant::now());
@@ -89,11 +89,17 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
                 record.add(&suite.name, &note)?;
             }
         }
+        failures.extend(outcomes.iter().filter_map(Outcome::failure));
         skips.extend(outcomes.into_iter().flat_map(|it| it.result.skips));
     }
     let skipped = skips::conclude(&skips, options.no_skips);
     show_suites(&table, &Record::new(workspace));
-    ensure!(failed.is_empty(), "failed suites: {}", failed.join(", "));
+    // The causes come last, because a log of CI may show only its end.
+    ensure!(
+        failed.is_empty(),
+        "failed suites: {}{failures}",
+        failed.join(", ")
+    );
     skipped
 }
 

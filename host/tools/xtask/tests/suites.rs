@@ -125,9 +125,10 @@ fn a_long_run_repeats_only_the_suites_that_have_not_passed_with_these_files() ->
         .run(&["--suite=slow"], "none")?
         .is(true, "slow", "PASSED");
     workspace.run(&["--all"], "none")?.is(true, "", "PASSED");
+    let end = "failed suites: slow\nFAILED: slow: computes\n  slow\n    thread 'slow'";
     workspace
         .run(&["--suite=slow"], "slow")?
-        .is(false, "slow", "FAILED: slow: computes");
+        .is(false, "slow", end);
     workspace
         .run(&["--all"], "none")?
         .is(true, "slow", "PASSED");

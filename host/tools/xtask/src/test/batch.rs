@@ -53,6 +53,13 @@ impl Outcome {
     pub(super) fn counts_for(&self, suite: &Suite) -> bool {
         self.suite.as_ref().is_none_or(|name| *name == suite.name)
     }
+
+    /// Names the step and its failed tests, unless it has passed.
+    pub(super) fn failure(&self) -> Option<String> {
+        let causes = self.result.causes.iter().map(|it| format!("\n  {it}"));
+        let text = format!("\nFAILED: {}{}", self.step, String::from_iter(causes));
+        (!self.result.passed).then_some(text)
+    }
 }
 
 // === impl Batch ===
@@ -101,9 +108,6 @@ impl<'a> Batch<'a> {
         shell::step("the slowest test programs and commands");
         for outcome in outcomes.iter().take(SLOWEST) {
             eprintln!("{}  {}", outcome.result.times, outcome.step);
-        }
-        for outcome in outcomes.iter().filter(|it| !it.result.passed) {
-            eprintln!("FAILED: {}", outcome.step);
         }
         outcomes
     }
@@ -251,7 +255,7 @@ impl<'a> Batch<'a> {
         let result = shell::run_timed(&mut shell).map(|times| RunResult {
             passed: true,
             times,
-            skips: Vec::new(),
+            ..RunResult::default()
         });
         self.note(Some(suite), &format!("{}: {line}", suite.name), 0, result);
     }

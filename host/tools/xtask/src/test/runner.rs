@@ -53,6 +53,8 @@ pub(super) struct RunResult {
     /// Whether each test passed or was skipped.
     pub(super) passed: bool,
     pub(super) skips: Vec<Skip>,
+    /// Each failed test's name, with the first lines of its error.
+    pub(super) causes: Vec<String>,
     pub(super) times: Times,
 }
 
@@ -129,6 +131,7 @@ pub(super) fn repeat_with_tools(
             let again = run_once(program().arg("--exact").args(tests.map(|skip| skip.test)))?;
             result.passed &= again.passed;
             result.skips.extend(again.skips);
+            result.causes.extend(again.causes);
             result.times.clock += again.times.clock;
             result.times.processor += again.times.processor;
         }
@@ -174,6 +177,7 @@ pub(super) fn run_once(program: &mut Command) -> anyhow::Result<RunResult> {
     Ok(RunResult {
         passed: status.success() || only_skips,
         skips: sorted.skips,
+        causes: sorted.causes,
         times,
     })
 }

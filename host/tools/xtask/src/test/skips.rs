@@ -9,6 +9,10 @@ use aureole_servers::Need;
 /// The line before the failed tests' output, and again before the list of their names.
 const FAILURES: &str = "failures:";
 
+/// How many lines of a test's error are repeated at the end of a run, and how many characters of each.
+const CAUSE_LINES: usize = 4;
+const CAUSE_WIDTH: usize = 300;
+
 /// A test that did not run.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Skip {
@@ -29,6 +33,8 @@ pub(super) struct Report {
 pub(super) struct Sorted {
     pub(super) text: String,
     pub(super) skips: Vec<Skip>,
+    /// Each failed test's name, with the first lines of its error.
+    pub(super) causes: Vec<String>,
     /// Whether tests failed, and all of them for a missing need.
     pub(super) only_skips: bool,
 }
@@ -69,12 +75,15 @@ impl Report {
     }
 
     pub(super) fn sort(&self) -> Sorted {
-        let (mut skips, mut failed) = (Vec::new(), String::new());
+        let (mut skips, mut causes, mut failed) = (Vec::new(), Vec::new(), String::new());
         for (test, output) in self.outputs() {
             let test = test.to_owned();
             match Need::missed_in(&output) {
                 Some(need) => skips.push(Skip { test, need }),
-                None => failed += &format!("\n---- {test} stdout ----\n{output}"),
+                None => {
+                    failed += &format!("\n---- {test} stdout ----\n{output}");
+                    causes.push(test + &cause(&output));
+                }
             }
         }
         let Some((passed, failures)) = self.counts().filter(|_| !skips.is_empty()) else {
@@ -82,6 +91,7 @@ impl Report {
             return Sorted {
                 text: lines.map(|line| format!("{line}\n")).collect(),
                 skips: Vec::new(),
+                causes,
                 only_skips: false,
             };
         };
@@ -104,6 +114,7 @@ impl Report {
         Sorted {
             text,
             skips,
+            causes,
             only_skips,
         }
     }
@@ -130,6 +141,16 @@ impl Report {
         let mut numbers = result.split(' ').filter_map(|word| word.parse().ok());
         numbers.next().zip(numbers.next())
     }
+}
+
+/// The first lines of the error or panic in a failed test's output, indented.
+fn cause(output: &str) -> String {
+    let lines = output.lines().filter(|line| !line.trim().is_empty());
+    lines
+        .skip_while(|line| !line.starts_with("Error: ") && !line.contains(" panicked at "))
+        .take(CAUSE_LINES)
+        .map(|line| format!("\n    {line:.CAUSE_WIDTH$}"))
+        .collect()
 }
 
 /// Lists the skipped tests of a run. Fails if there are any and `forbidden` is set.
@@ -209,6 +230,13 @@ mod tests {
                 assert!(sorted.text.contains(part), "{}", sorted.text);
             }
         }
+    }
+
+    #[test]
+    fn the_cause_of_a_failure_leaves_out_what_the_test_printed_before_and_the_logs_after() {
+        let output = format!("seed 7\nError: {}\n\n1\n2\n3\n4", "é".repeat(400));
+        let cause = format!("a\n    Error: {}\n    1\n    2\n    3", "é".repeat(293));
+        assert_eq!(sorted(&[("a", &output)]).causes, [cause]);
     }
 
     #[test]
