@@ -45,7 +45,7 @@ done
 [ "$part$how" != yesrunning ] || refuse "--running cannot be combined with --part: stop all coordinators first"
 out=$1
 shift
-for tool in tar flock sha256sum; do
+for tool in tar find flock sha256sum; do
     command -v "$tool" > /dev/null || refuse "$tool is missing: install it with the system's package manager"
 done
 [ -z "${AUREOLE_ARCHIVE_URL:-}" ] || command -v pg_dump > /dev/null || refuse "pg_dump is missing: install PostgreSQL's client"
@@ -80,19 +80,16 @@ go_on() {
 trap 'go_on; rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
 
-# holder FOLDER: prints the id of the process that holds the folder's lock.
+# holder FOLDER: prints the id of the process that holds the folder's lock. It asks the open files, because a reader
+# of /proc/locks misses lines while other locks come and go.
 holder() {
-    local pid inode
-    inode=$(stat --format %i "$1/depot/lock")
-    while read -r _ kind _ _ pid file _; do
-        [ "$kind ${file##*:}" = "FLOCK $inode" ] || continue
-        # Inode numbers are unique only within a file system, so check the path too. A running process may
-        # close files while they are listed, so ignore errors of readlink.
-        if { readlink "/proc/$pid/fd/"* 2> /dev/null || true; } | grep -xF "$1/depot/lock" > /dev/null; then
-            echo "$pid"
-            return
-        fi
-    done < /proc/locks
+    local file
+    # Processes may end and close files while they are listed, so ignore errors.
+    while read -r file; do
+        [ "$file" -ef "$1/depot/lock" ] || continue
+        awk '$1 == "lock:" && $3 == "FLOCK" && $6 > 0 { print $6; found = 1 } END { exit !found }' \
+            "${file/fd/fdinfo}" 2> /dev/null && return
+    done < <(find /proc/[0-9]*/fd -lname '*/depot/lock' 2> /dev/null)
     return 1
 }
 

@@ -74,6 +74,31 @@ async fn a_copy_of_a_running_cluster_brings_back_all_that_it_had() -> anyhow::Re
     .await
 }
 
+#[tokio::test]
+async fn a_running_coordinator_is_found_while_other_programs_take_locks() -> anyhow::Result<()> {
+    let layout = Layout {
+        coordinators: 1,
+        workers: 0,
+        ..Layout::default()
+    };
+    let cluster = Cluster::start(layout).await?;
+    let data = cluster.server("c1")?.data_dir().display().to_string();
+    let files = std::iter::repeat_with(tempfile::tempfile).take(100);
+    let files: Vec<_> = files.collect::<Result<_, _>>()?;
+    let backups = std::thread::spawn(move || {
+        (0..20).try_for_each(|_| {
+            let folder = tempfile::tempdir()?;
+            let backup = folder.path().join("backup").display().to_string();
+            script("backup.sh", &["--running".to_owned(), backup, data.clone()]).map(drop)
+        })
+    });
+    while !backups.is_finished() {
+        files.iter().try_for_each(fs::File::lock)?;
+        files.iter().try_for_each(fs::File::unlock)?;
+    }
+    backups.join().expect("the backups panicked")
+}
+
 pub(crate) async fn log_key(cluster: &Cluster) -> anyhow::Result<VerifierKey> {
     let leader = cluster.leader().await?;
     Ok(cluster.run(&leader, &["receipts", "key"])?.trim().parse()?)
