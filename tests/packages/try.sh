@@ -94,7 +94,7 @@ step_plugin() {
     [[ -d circles ]] || aureole plugin new circles
     # The packed SDK takes the place of the copy that the program carries.
     rm -rf circles/{.aureole-sdk,Cargo.lock}
-    sed -i.old "s|{ path = \".aureole-sdk/.*|\"$version\"|; /\.aureole-sdk/d; /^opt-level/d" circles/Cargo.toml
+    sed -i.old "s|path = \".aureole-sdk/[^\"]*|version = \"$version|; /\.aureole-sdk/d; /^opt-level/d" circles/Cargo.toml
     aureole plugin build circles --out ../circles.wasm
     [[ ! -e circles/.aureole-sdk ]]
     aureole plugin test circles
