@@ -25,7 +25,7 @@ turn() {
 
 # The vector instructions of this processor, the widest first, and then none.
 arithmetics=()
-for flag in avx512ifma:ifma avx512f:avx512 avx2:avx2 asimd:neon; do
+for flag in avx512ifma:ifma avx512dq:fma512 avx512f:avx512 fma:fma avx2:avx2 asimd:neon; do
     ! grep -qw "${flag%:*}" /proc/cpuinfo || arithmetics+=("${flag#*:}")
 done
 arithmetics+=(scalar)
