@@ -226,8 +226,8 @@ impl Inner {
             return Ok(digest);
         }
         self.room.admit(bytes.len() as u64)?;
-        let temp = durable::stage(&self.temp, &digest, "", bytes)
-            .map_err(failed("write into", &self.temp))?;
+        let temp =
+            durable::write_temp(&self.temp, bytes).map_err(failed("write into", &self.temp))?;
         self.rename(temp, &digest)?;
         Ok(digest)
     }
@@ -237,14 +237,16 @@ impl Inner {
         if self.already_there(digest)? {
             return Ok(());
         }
-        let path = self.rename(temp, digest)?;
-        durable::sync_parent(&path).map_err(failed("sync", &path))
+        self.rename(temp, digest)
     }
 
-    fn rename(&self, temp: TempFile, digest: &Digest) -> Result<PathBuf, DepotError> {
-        let (path, _names) = (self.path(digest), self.names());
+    /// The blob is on disk under its name when this returns.
+    fn rename(&self, temp: TempFile, digest: &Digest) -> Result<(), DepotError> {
+        let (path, names) = (self.path(digest), self.names());
         temp.rename(&path).map_err(failed("write", &path))?;
-        Ok(path)
+        // Other writers must not wait for this sync.
+        drop(names);
+        durable::sync_parent(&path).map_err(failed("sync", &path))
     }
 
     fn names(&self) -> MutexGuard<'_, ()> {

@@ -1,17 +1,13 @@
 //! Writes files so that after a crash they are either complete or missing.
 //!
-//! The usual order is: write a temporary file, fsync it, move it to its name, fsync the folder.
-//! A crash before the move leaves a temporary file, which is removed at the next start.
-//!
-//! A submission waits for its input and its key, so these are *staged* instead: the temporary file and its folder are
-//! synced at the same time, and the move is not synced. If a crash undoes the move, the next start repeats it.
+//! The order is the one that every file system honours: write a temporary file, sync it, move it to its name, and
+//! sync the destination's folder. A crash before the move leaves a temporary file, which is removed at the next start.
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::thread;
 
 use aureole_ledger::Digest;
 use rustix::fs::Access;
@@ -38,12 +34,8 @@ pub(crate) fn check_folder(folder: &Path) -> io::Result<()> {
 impl TempFile {
     /// Creates an empty file that only this user can read.
     pub(crate) fn create(folder: &Path) -> io::Result<(Self, File)> {
-        Self::with_suffix(folder, "")
-    }
-
-    fn with_suffix(folder: &Path, suffix: &str) -> io::Result<(Self, File)> {
         let number = NEXT_TEMP.fetch_add(1, Ordering::Relaxed);
-        let path = folder.join(format!("{}-{number}{suffix}", std::process::id()));
+        let path = folder.join(format!("{}-{number}", std::process::id()));
         let file = OpenOptions::new()
             .read(true)
             .write(true)
@@ -54,7 +46,7 @@ impl TempFile {
     }
 
     /// Moves the file to its name, over what stands there. The contents must have been synced
-    /// before. Unless the file was staged, it is durable only once [`sync_parent`] has returned.
+    /// before. It is durable only once [`sync_parent`] has returned.
     pub(crate) fn rename(mut self, to: &Path) -> io::Result<()> {
         fs::rename(&self.path, to)?;
         self.kept = true;
@@ -108,27 +100,8 @@ pub(crate) fn write_temp(folder: &Path, bytes: &[u8]) -> io::Result<TempFile> {
     Ok(temp)
 }
 
-/// Writes a temporary file that is durable already, in the time of one sync. Its name has the digest of its bytes and
-/// the name that it will get, for [`recover`].
-pub(crate) fn stage(
-    folder: &Path,
-    digest: &Digest,
-    name: &str,
-    bytes: &[u8],
-) -> io::Result<TempFile> {
-    let (temp, mut file) = TempFile::with_suffix(folder, &format!("~{digest}~{name}"))?;
-    file.write_all(bytes)?;
-    thread::scope(|scope| {
-        let listed = thread::Builder::new().spawn_scoped(scope, || sync_parent(&temp.path))?;
-        file.sync_all()?;
-        listed
-            .join()
-            .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-    })?;
-    Ok(temp)
-}
-
-/// Moves each complete staged file to the path for its digest and name. An incomplete one was never acknowledged.
+/// Finishes the moves of release 0.1.3, which acknowledged a file while it was still `NUMBER~DIGEST~NAME` on disk.
+/// A file without that digest was never acknowledged.
 pub(crate) fn recover(folder: &Path, path_of: impl Fn(&Digest, &str) -> PathBuf) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let (staged, name) = entry.map(|it| (it.path(), it.file_name()))?;
@@ -153,24 +126,5 @@ pub(crate) fn sync_parent(path: &Path) -> io::Result<()> {
     match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => File::open(parent)?.sync_all(),
         _ => File::open(".")?.sync_all(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_staged_file_that_was_never_moved_is_recovered_under_its_name() -> io::Result<()> {
-        let (temp, home) = (tempfile::tempdir()?, tempfile::tempdir()?);
-        std::mem::forget(stage(
-            temp.path(),
-            &Digest::of(b"bytes"),
-            "a.name",
-            b"bytes",
-        )?);
-        recover(temp.path(), |_, name| home.path().join(name))?;
-        assert_eq!(fs::read(home.path().join("a.name"))?, b"bytes");
-        Ok(())
     }
 }

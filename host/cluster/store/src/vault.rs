@@ -148,16 +148,17 @@ impl InputVault {
     /// # Errors
     /// [`VaultError::OtherKey`], [`VaultError::BadKey`], [`VaultError::Io`].
     pub fn put(&self, task: TaskId, input: &Digest, key: &InputKey) -> Result<(), VaultError> {
-        match self.key(task, input)? {
-            Some(stored) if stored.expose() == key.expose() => return Ok(()),
-            Some(_) => return Err(VaultError::OtherKey { task }),
-            None => {}
-        }
         let (folder, path) = (&self.inner.temp, self.inner.path(task, input));
-        let (digest, name) = (Digest::of(key.expose()), file_name(task, input));
-        let staged = durable::stage(folder, &digest, &name, key.expose())
-            .map_err(failed("write into", folder))?;
-        staged.rename(&path).map_err(failed("write", &path))
+        match self.key(task, input)? {
+            // Its writer may not have synced the folder yet.
+            Some(stored) if stored.expose() == key.expose() => {}
+            Some(_) => return Err(VaultError::OtherKey { task }),
+            None => durable::write_temp(folder, key.expose())
+                .map_err(failed("write into", folder))?
+                .rename(&path)
+                .map_err(failed("write", &path))?,
+        }
+        durable::sync_parent(&path).map_err(failed("sync", &path))
     }
 
     /// The key of a task's sealed input; `None` once it is destroyed, or if it never was here.
@@ -240,12 +241,8 @@ impl InputVault {
 
 impl Inner {
     fn path(&self, task: TaskId, input: &Digest) -> PathBuf {
-        self.keys.join(file_name(task, input))
+        self.keys.join(format!("{task}.{input}"))
     }
-}
-
-fn file_name(task: TaskId, input: &Digest) -> String {
-    format!("{task}.{input}")
 }
 
 // === impl InputKey ===

@@ -109,7 +109,7 @@ async fn what_a_crash_left_half_written_is_swept_at_the_next_start() {
 }
 
 #[tokio::test]
-async fn a_stored_blob_whose_move_a_power_cut_undid_is_there_again_and_a_torn_one_is_not() {
+async fn a_blob_of_0_1_3_whose_move_a_power_cut_undid_is_there_again_and_a_torn_one_is_not() {
     let (dir, depot) = depot();
     drop(depot);
     let (whole, torn) = (Digest::of(b"whole"), Digest::of(b"torn"));

@@ -178,7 +178,7 @@ fn a_folder_that_cannot_be_made_is_named() {
 }
 
 #[test]
-fn a_stored_key_whose_move_a_power_cut_undid_is_there_again_and_a_torn_one_is_not() {
+fn a_key_of_0_1_3_whose_move_a_power_cut_undid_is_there_again_and_a_torn_one_is_not() {
     for is_torn in [false, true] {
         let (dir, vault) = vault();
         let Sealed { digest, key, .. } = sealed(&vault, task(1));
