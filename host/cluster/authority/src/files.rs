@@ -2,8 +2,9 @@
 
 use std::fs;
 use std::io::{self, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
+
+use aureole_files::Unfinished;
 
 /// Our keys and certificates are never larger than this.
 const FILE_BYTES_MAX: u64 = 64 << 10;
@@ -62,28 +63,9 @@ pub fn write_public(path: &Path, text: &[u8]) -> Result<(), FileError> {
 
 fn write(path: &Path, text: &[u8], mode: u32) -> Result<(), FileError> {
     let written = || {
-        if let Some(folder) = path.parent() {
-            fs::create_dir_all(folder)?;
-        }
-        // Write a temporary file and rename it, so that a crash leaves no partial key. Remove an
-        // old temporary file first, because it would keep its mode.
-        let mut aside = path.as_os_str().to_owned();
-        aside.push(".new");
-        match fs::remove_file(&aside) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-            _ => {}
-        }
-        let mut file = fs::OpenOptions::new()
-            .write(true)
-            .create_new(true)
-            .mode(mode)
-            .open(&aside)?;
-        file.write_all(text)?;
-        file.sync_all()?;
-        fs::rename(&aside, path)?;
-        // Sync the folder too, or a power failure could undo the rename.
-        let path = std::path::absolute(path)?;
-        fs::File::open(path.parent().unwrap_or(&path))?.sync_all()
+        let mut unfinished = Unfinished::with_mode(path, mode)?;
+        unfinished.file().write_all(text)?;
+        unfinished.finish()
     };
     written().map_err(|source| FileError::Io {
         action: "written",

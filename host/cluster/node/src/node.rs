@@ -179,6 +179,7 @@ impl Node {
         let stop = CancellationToken::new();
         let cache = config.cache.open()?;
         let speeds = aureole_coordinator::Speeds::default();
+        disk::remove_abandoned_files(&config);
         let disk_hangs = disk::watch(&config, speeds.clone())?;
         sources.disk_hangs = Arc::clone(&disk_hangs);
         let mut member = match config.is(NodeRole::Coordinator) {

@@ -10,6 +10,7 @@ use std::{
     time::SystemTime,
 };
 
+use aureole_files::Unfinished;
 use aureole_ir::CheckedCircuit;
 use blake2b_simd::blake2bp;
 use serde::{Deserialize, Serialize};
@@ -128,18 +129,18 @@ impl KeyFile<'_> {
             return;
         };
         let path = files.path(&prefix, &name);
-        let unfinished = path.with_extension(format!("{}.{UNFINISHED}", std::process::id()));
         let written = files.make_room(bytes + CHECKSUM_BYTES).and_then(|()| {
-            let mut hashing = Hashing::new(BufWriter::new(File::create(&unfinished)?), &name);
+            let mut unfinished = Unfinished::create(&path)?;
+            let mut hashing = Hashing::new(BufWriter::new(unfinished.file()), &name);
             content(&mut hashing)?;
-            let Hashing(mut file, checksum) = hashing;
-            file.write_all(checksum.finalize().as_bytes())?;
-            file.flush()?;
-            fs::rename(&unfinished, &path)
+            let checksum = hashing.1.finalize();
+            hashing.0.write_all(checksum.as_bytes())?;
+            hashing.0.flush()?;
+            drop(hashing);
+            unfinished.finish_unsynced()
         });
         if let Err(error) = written {
             tracing::warn!(%error, bytes, "a proving key is kept only in memory");
-            let _ = fs::remove_file(unfinished);
         }
     }
 }

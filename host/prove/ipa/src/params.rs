@@ -18,10 +18,7 @@ use std::{
     io::Write,
     ops::RangeInclusive,
     path::{Path, PathBuf},
-    sync::{
-        Arc, Mutex, PoisonError,
-        atomic::{AtomicU64, Ordering},
-    },
+    sync::{Arc, Mutex, PoisonError},
 };
 
 use aureole_kernels::{Arithmetic, Vesta};
@@ -49,9 +46,6 @@ pub struct ParamsDir {
 
 /// Parameters in memory, by k.
 type Loaded<T> = Mutex<BTreeMap<u32, Arc<T>>>;
-
-/// Distinguishes temporary files of one process.
-static TEMPORARY: AtomicU64 = AtomicU64::new(0);
 
 // === impl ParamsDir ===
 
@@ -120,7 +114,7 @@ impl ParamsDir {
     }
 
     fn store_ordinates(&self, k: u32, ordinates: &[u8]) {
-        if let Err(error) = self.write(&self.ordinates(k), ordinates) {
+        if let Err(error) = Self::write(&self.ordinates(k), ordinates) {
             tracing::debug!(k, %error, "could not store the points' y coordinates");
         }
     }
@@ -265,32 +259,16 @@ impl ParamsDir {
     fn store(&self, k: u32, bytes: &[u8], ordinates: &[u8]) -> Result<(), Error> {
         if known_digest(k).is_none() {
             let digest = hex::encode(Sha256::digest(bytes));
-            self.write(&self.sidecar(k), digest.as_bytes())?;
+            Self::write(&self.sidecar(k), digest.as_bytes())?;
         }
-        self.write(&self.path(k), bytes)?;
+        Self::write(&self.path(k), bytes)?;
         self.store_ordinates(k, ordinates);
         Ok(())
     }
 
     /// Writes a file whole or not at all, and on disk when it returns.
-    fn write(&self, path: &Path, bytes: &[u8]) -> Result<(), Error> {
-        let number = TEMPORARY.fetch_add(1, Ordering::Relaxed);
-        let temporary = self
-            .dir
-            .join(format!(".{}-{number}.tmp", std::process::id()));
-        let write = || {
-            let mut file = fs::File::create_new(&temporary)?;
-            file.write_all(bytes)?;
-            file.sync_all()?;
-            fs::rename(&temporary, path)?;
-            fs::File::open(&self.dir)?.sync_all()
-        };
-        let result = write().map_err(at("write", path));
-        if result.is_err() {
-            // The first error is the one to report.
-            let _ = fs::remove_file(&temporary);
-        }
-        result
+    fn write(path: &Path, bytes: &[u8]) -> Result<(), Error> {
+        aureole_files::write(path, |file| file.write_all(bytes)).map_err(at("write", path))
     }
 
     fn path(&self, k: u32) -> PathBuf {

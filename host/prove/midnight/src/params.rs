@@ -91,7 +91,7 @@ impl ParamsDir {
             });
         }
         let (bytes, kept) = (read(path, whole, wanted)?, self.path(wanted));
-        self.write(&kept, &bytes).map_err(disk("write", &kept))?;
+        Self::write(&kept, &bytes).map_err(disk("write", &kept))?;
         Ok(wanted)
     }
 
@@ -142,21 +142,14 @@ impl ParamsDir {
         };
         if Published::resembling(&path).is_none() {
             // A folder that cannot be written only costs the next process the same work.
-            let _ = self.write(&path, &bytes);
+            let _ = Self::write(&path, &bytes);
         }
         Ok(bytes)
     }
 
     /// Other processes see all of the file or none.
-    fn write(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
-        fs::create_dir_all(&self.dir)?;
-        // With the usual permissions: the node may run as another user.
-        let mut file =
-            tempfile::Builder::new().make_in(&self.dir, |path| File::create_new(path))?;
-        file.write_all(bytes)?;
-        file.as_file().sync_all()?;
-        file.persist(path)?;
-        Ok(())
+    fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
+        aureole_files::write(path, |file| file.write_all(bytes))
     }
 }
 

@@ -13,12 +13,13 @@
 use std::{
     fs, io,
     io::{BufRead, BufReader, Read, Write},
-    os::unix::fs::{DirBuilderExt, OpenOptionsExt},
+    os::unix::fs::DirBuilderExt,
     path::{Path, PathBuf},
     sync::Arc,
     time::SystemTime,
 };
 
+use aureole_files::Unfinished;
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 use thiserror::Error;
@@ -187,7 +188,10 @@ impl CodeCache {
         let mut mac = self.mac(component);
         mac.update(code);
         let mac = mac.finalize().into_bytes();
-        write_whole(&self.path(component), &[MAGIC, &mac, code])
+        let path = self.path(component);
+        write_private(&path, &[MAGIC, &mac, code])
+            .and_then(Unfinished::finish)
+            .map_err(io_error("write", &path))
     }
 
     /// Marks a file as used if it is what this node wrote for the component, and removes it if not.
@@ -301,17 +305,10 @@ fn secret(dir: &Path) -> Result<[u8; SECRET_BYTES], CacheError> {
             path: path.clone(),
             source: io::Error::other(error.to_string()),
         })?;
-        // Linking fails if another process was faster: then its secret counts.
-        let staged = staged(&path)?;
-        write_private(&staged, &[&fresh])?;
-        let linked = fs::hard_link(&staged, &path);
-        let _ = fs::remove_file(&staged);
-        match linked {
-            Err(error) if error.kind() != io::ErrorKind::AlreadyExists => {
-                return Err(io_error("create", &path)(error));
-            }
-            _ => sync_dir(dir)?,
-        }
+        // If another process was faster, its secret counts.
+        write_private(&path, &[&fresh])
+            .and_then(Unfinished::finish_unless_present)
+            .map_err(io_error("create", &path))?;
     }
     let metadata = fs::symlink_metadata(&path).map_err(io_error("read", &path))?;
     if !metadata.is_file() || metadata.permissions().mode() & 0o077 != 0 {
@@ -321,49 +318,12 @@ fn secret(dir: &Path) -> Result<[u8; SECRET_BYTES], CacheError> {
     bytes.try_into().map_err(|_| CacheError::Secret { path })
 }
 
-/// Writes beside the place, syncs, and moves it there: a reader sees all or nothing.
-fn write_whole(path: &Path, parts: &[&[u8]]) -> Result<(), CacheError> {
-    let staged = staged(path)?;
-    let written = write_private(&staged, parts)
-        .and_then(|()| fs::rename(&staged, path).map_err(io_error("move into place", path)));
-    if written.is_err() {
-        // Half a file would take the last free space of a full disk.
-        let _ = fs::remove_file(&staged);
+fn write_private(path: &Path, parts: &[&[u8]]) -> io::Result<Unfinished> {
+    let mut unfinished = Unfinished::with_mode(path, 0o600)?;
+    for part in parts {
+        unfinished.file().write_all(part)?;
     }
-    written?;
-    path.parent().map_or(Ok(()), sync_dir)
-}
-
-fn write_private(path: &Path, parts: &[&[u8]]) -> Result<(), CacheError> {
-    let write = || -> io::Result<()> {
-        let mut file = fs::OpenOptions::new()
-            .write(true)
-            .create_new(true)
-            .mode(0o600)
-            .open(path)?;
-        for part in parts {
-            file.write_all(part)?;
-        }
-        file.sync_all()
-    };
-    write().map_err(io_error("write", path))
-}
-
-/// A name beside `path` that no other process takes.
-fn staged(path: &Path) -> Result<PathBuf, CacheError> {
-    let mut random = [0; 8];
-    getrandom::fill(&mut random).map_err(|error| CacheError::Io {
-        action: "draw a temporary name for",
-        path: path.to_owned(),
-        source: io::Error::other(error.to_string()),
-    })?;
-    Ok(path.with_extension(format!("{}.tmp", hex(random.iter()))))
-}
-
-fn sync_dir(dir: &Path) -> Result<(), CacheError> {
-    fs::File::open(dir)
-        .and_then(|dir| dir.sync_all())
-        .map_err(io_error("sync", dir))
+    Ok(unfinished)
 }
 
 fn open_bounded(path: &Path, max: u64) -> io::Result<io::Take<fs::File>> {

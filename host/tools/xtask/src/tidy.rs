@@ -67,9 +67,10 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/verify/receipts", &[]),
     ("host/allocator", &[]),
     ("host/json", &[]),
+    ("host/files", &[]),
     ("host/api", &["json"]),
-    ("host/sandbox/runtime", &["ir", "lower"]),
-    ("host/prove/backend", &["ir", "plonk"]),
+    ("host/sandbox/runtime", &["files", "ir", "lower"]),
+    ("host/prove/backend", &["files", "ir", "plonk"]),
     ("host/prove/check", &["ir", "audit", "bn254", "backend"]),
     ("host/prove/kernels", &[]),
     ("host/prove/plonk", &["ir", "kernels"]),
@@ -87,15 +88,15 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/prove/openings", &["ir", "kernels", "plonk"]),
     (
         "host/prove/ipa",
-        &["ir", "backend", "kernels", "plonk", "openings"],
+        &["files", "ir", "backend", "kernels", "plonk", "openings"],
     ),
     (
         "host/prove/kzg",
-        &["ir", "backend", "kernels", "plonk", "openings"],
+        &["files", "ir", "backend", "kernels", "plonk", "openings"],
     ),
     (
         "host/prove/midnight",
-        &["ir", "backend", "kernels", "plonk", "openings"],
+        &["files", "ir", "backend", "kernels", "plonk", "openings"],
     ),
     (
         "host/prove/prover",
@@ -128,13 +129,21 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/cluster/store", &["ledger", "receipts"]),
     (
         "host/cluster/coordinator",
-        &["ledger", "receipts", "store", "api", "telemetry"],
+        &[
+            "api",
+            "files",
+            "ledger",
+            "receipts",
+            "store",
+            "telemetry",
+        ],
     ),
     (
         "host/cluster/engine",
         &[
             "api",
             "draw",
+            "files",
             "ir",
             "ledger",
             "runtime",
@@ -173,7 +182,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/cluster/webhooks", &["ledger"]),
     (
         "host/cluster/authority",
-        &["coordinator", "gateway", "store"],
+        &["coordinator", "files", "gateway", "store"],
     ),
     (
         "host/cluster/desk",

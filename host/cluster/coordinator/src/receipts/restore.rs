@@ -5,7 +5,7 @@
 //! creation, and a copy of that file has another. `restore.sh` also overwrites it, and so must an
 //! operator who restores a snapshot of the whole file system.
 
-use std::fs::{self, File, Metadata};
+use std::fs::{self, Metadata};
 use std::io::{self, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -73,15 +73,10 @@ fn birth(file: &Metadata) -> String {
 /// Writes the file. After a failure the next start tries again.
 fn record(file: &Path) {
     let write = || {
-        let new = file.with_extension("new");
-        let mut open = File::create(&new)?;
-        open.write_all(birth(&open.metadata()?).as_bytes())?;
-        open.sync_all()?;
-        fs::rename(&new, file)?;
-        let folder = file
-            .parent()
-            .filter(|folder| !folder.as_os_str().is_empty());
-        File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
+        aureole_files::write(file, |open| {
+            let birth = birth(&open.metadata()?);
+            open.write_all(birth.as_bytes())
+        })
     };
     if let Err(error) = write() {
         tracing::warn!(file = %file.display(), %error,

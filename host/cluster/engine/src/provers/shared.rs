@@ -15,7 +15,6 @@ use aureole_store::{BlobFile, SharedName};
 use tokio::sync::Mutex;
 
 use super::{Inner, Provers};
-use crate::ceremony::write;
 use crate::limits::PARAMS_AT_START_K_MAX;
 use crate::message::Size;
 
@@ -141,7 +140,8 @@ impl FileGroup {
             tokio::task::spawn_blocking(move || room.make_room(bytes)).await??;
         }
         let (blob, path) = (file.await?, self.folder.join(name.as_str()));
-        tokio::task::spawn_blocking(move || write(&path, |to| blob.copy_to(to))).await??;
+        tokio::task::spawn_blocking(move || aureole_files::write(&path, |to| blob.copy_to(to)))
+            .await??;
         Ok(())
     }
 

@@ -1,6 +1,5 @@
 //! Midnight's built-in circuits: their published digests, and their files in a gateway's folder.
 
-use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
@@ -125,13 +124,8 @@ impl CircuitFiles {
     /// # Errors
     /// If the folder cannot be written.
     pub fn install(&self, folder: &Path) -> io::Result<()> {
-        fs::create_dir_all(folder)?;
         for (path, bytes) in self.circuit.paths(folder).iter().zip(&self.contents) {
-            // With the usual permissions: the node may run as another user.
-            let mut file = tempfile::Builder::new().make_in(folder, |it| File::create_new(it))?;
-            file.write_all(bytes)?;
-            file.as_file().sync_all()?;
-            file.persist(path)?;
+            aureole_files::write(path, |file| file.write_all(bytes))?;
         }
         Ok(())
     }

@@ -58,6 +58,23 @@ impl Interceptor for DiskGuard {
     }
 }
 
+/// Removes the files that killed processes left half written. A ceremony's parameters have up to 2 GiB each.
+pub(super) fn remove_abandoned_files(config: &Config) {
+    let data = |name| config.data_dir.join(name);
+    // With the levels of folders below each: the parameters have one for the curve, and one for the ceremony.
+    let folders = [
+        (config.params_dir(), 2),
+        (config.ceremony_dir(), 1),
+        (data("code"), 0),
+        (data("proving-keys"), 0),
+    ];
+    let remove = |(folder, depth): &(PathBuf, u8)| aureole_files::remove_abandoned(folder, *depth);
+    let files: usize = folders.iter().map(remove).sum();
+    if files > 0 {
+        tracing::info!(files, "removed half-written files");
+    }
+}
+
 /// Starts to watch the disks. The flag is set while one of them hangs. The watch ends when the flag is dropped.
 /// `speeds` gets the time of each write.
 pub(super) fn watch(config: &Config, speeds: Speeds) -> Result<Arc<AtomicBool>, StartError> {

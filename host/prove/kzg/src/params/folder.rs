@@ -8,7 +8,6 @@ use std::{
 };
 
 use halo2_axiom::poly::commitment::Params as _;
-use rand_core::{OsRng, RngCore as _};
 
 use super::{CeremonyName, Origin, Params, ParamsDigest, ParamsFile, StoredParams, at, in_file};
 use crate::{Error, ParamsFault, limits::K_SMALL};
@@ -115,19 +114,12 @@ impl Folder {
     pub(super) fn keep<O: Origin>(&self, params: &Params<O>) -> Result<StoredParams, Error> {
         let path = self.path.join(format!("{}.{EXTENSION}", params.digest()));
         fs::create_dir_all(&self.path).map_err(|error| failed("create", &self.path, error))?;
-        let unfinished = path.with_extension(format!("{:016x}", OsRng.next_u64()));
-        let written = File::create_new(&unfinished).and_then(|file| {
+        let written = aureole_files::write(&path, |file| {
             let mut file = BufWriter::new(file);
             params.halo2().write(&mut file)?;
-            file.flush()?;
-            file.get_ref().sync_all()?;
-            fs::rename(&unfinished, &path)
+            file.flush()
         });
-        if let Err(error) = written {
-            // If it cannot be removed either, it stays: its name is never read.
-            let _ = fs::remove_file(&unfinished);
-            return Err(failed("write", &path, error));
-        }
+        written.map_err(|error| failed("write", &path, error))?;
         Ok(StoredParams {
             k: params.k(),
             digest: params.digest(),
