@@ -10,7 +10,7 @@ use crate::{CircuitId, CircuitRecord, Digest, Millis, TaskKind, TaskPhase, Tenan
 /// An entry goes when its circuit or its plugin is forgotten.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Readers {
-    /// The tenants that have a stored proof of each circuit.
+    /// The tenants that have a stored proof of each circuit, or that owned it at a second retirement.
     pub(crate) with_proofs: BTreeMap<CircuitId, BTreeSet<TenantId>>,
     /// By plugin and owner: when the owner last retired it, and how it was shared until then.
     pub(crate) retired: BTreeMap<Digest, BTreeMap<TenantId, (Millis, Visibility)>>,
@@ -19,6 +19,9 @@ pub(crate) struct Readers {
 impl Readers {
     /// The level that introduced these records.
     const LEVEL: u32 = 11;
+
+    /// The level from which a second retirement keeps the share that the first has kept.
+    const KEEPS_SHARE_LEVEL: u32 = 12;
 }
 
 impl State {
@@ -72,7 +75,18 @@ impl State {
         shared: &Visibility,
         now: Millis,
     ) {
-        if self.has_readers() {
+        let kept = self.facts.readers.retired.get(&plugin);
+        let kept = kept.and_then(|owners| owners.get(owner));
+        // A restored plugin is private although its owner unshared nothing.
+        if self.level() >= Readers::KEEPS_SHARE_LEVEL
+            && *shared == Visibility::Private
+            && kept.is_some_and(|(_, shared)| *shared != Visibility::Private)
+        {
+            // The share keeps its time, because the circuits made since then were never shared.
+            for circuit in Vec::from_iter(self.circuits_of_plugin(&plugin)) {
+                self.add_reader(circuit, owner);
+            }
+        } else if self.has_readers() {
             // A circuit may have been registered under a leader whose clock was ahead.
             let at = now.max(self.time());
             let owners = self.facts.readers.retired.entry(plugin).or_default();
