@@ -16,9 +16,14 @@ use tower::{BoxError, ServiceExt as _, service_fn};
 /// Short, so that the caller can try another member soon and return to this one later.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// The deadline for a whole connection, with its TLS handshake. Pings begin only after that, so without a deadline a
+/// peer that accepts the connection and then hangs would block the channel for good.
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(6);
+
 /// Returns a channel that connects at its first call, and again after its connection is lost.
 #[must_use]
 pub fn lazy_channel(endpoint: &Endpoint) -> Channel {
+    let endpoint = endpoint.clone().connect_timeout(HANDSHAKE_TIMEOUT);
     endpoint.connect_with_connector_lazy(service_fn(connect))
 }
 

@@ -24,7 +24,7 @@ use aureole_ledger::commands::RegisterPlugin;
 use aureole_ledger::{Command, Digest, Outcome, TaskId, TenantId};
 use aureole_store::TileLog;
 
-use crate::dial::NoDialer;
+use crate::NoDialer;
 use crate::identity::Identity;
 use crate::limits::SNAPSHOT_BYTES_MAX;
 use crate::log::{

@@ -23,9 +23,9 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 pub use self::claims::ClaimError;
+use crate::Dial;
 use crate::blobs::{InputStatus, KeyRing, Links, Membership, Upkeep};
 use crate::config::{Clock, Config};
-use crate::dial::Dial;
 use crate::events::Event;
 use crate::fallbacks::Fallbacks;
 use crate::fitness::hand_over_when_unfit;

@@ -14,7 +14,6 @@ mod config;
 #[cfg(test)]
 mod conformance;
 mod coordinator;
-mod dial;
 mod dispatch;
 mod events;
 mod failures;
@@ -51,9 +50,9 @@ mod verify;
 mod wire;
 mod workers;
 
+pub use aureole_channels::{Dial, DialError, NoDialer};
 pub use config::{Clock, Config, Founding, Simulation, SystemClock};
 pub use coordinator::{ClaimError, Coordinator, DiskUse, TaskView};
-pub use dial::{Dial, DialError, NoDialer};
 pub use events::Event;
 pub use group::{CoordinatorStopped, Leader, LeaderWatch, MayBeStale};
 pub use hub::WorkerStatus;

@@ -148,10 +148,6 @@ pub(crate) const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(120);
 /// The longest silence in a snapshot's stream before the receiver discards the transfer.
 pub(crate) const SNAPSHOT_SILENCE_MAX: Duration = Duration::from_secs(10);
 
-/// A connection is replaced if a call times out and it has brought no answer for this long. After a partition, the
-/// old one would wait a minute or more for the kernel's retransmission. A new one needs three round trips.
-pub(crate) const LINK_SILENCE_MAX: Duration = Duration::from_millis(1500);
-
 /// The pause after a member was unreachable: two heartbeats. It bounds how late its return is
 /// noticed.
 pub(crate) const BACKOFF: Duration = Duration::from_millis(400);

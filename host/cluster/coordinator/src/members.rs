@@ -38,7 +38,7 @@ pub use self::requester::Requester;
 pub use self::serve::MembersService;
 pub use self::status::{ClusterStatus, MemberStatus};
 pub(crate) use self::trail::AuditRecorder;
-use crate::dial::DialError;
+use crate::DialError;
 use crate::network::PeerError;
 
 /// Why a membership operation failed, or has an unknown result.

@@ -23,6 +23,7 @@ use std::time::Duration;
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::raft_client::RaftClient;
+use aureole_channels::{Channel, Channels};
 use openraft::error::{
     Fatal, NetworkError, PayloadTooLarge, RPCError, RaftError, RemoteError, ReplicationClosed,
     StreamingError, Timeout, Unreachable,
@@ -34,24 +35,21 @@ use openraft::raft::{
 use openraft::{OptionalSend, Snapshot};
 use serde::de::DeserializeOwned;
 use thiserror::Error;
-use tokio::runtime::Handle;
 use tokio::time::Instant;
-use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 use self::message::{HandOver, MessageError, ReadIndex, decode, encode, encode_append};
 pub use self::serve::RaftService;
-use crate::dial::{Dial, DialError};
 use crate::identity::Identity;
 use crate::limits::{
-    APPEND_BYTES_MAX, APPEND_BYTES_MIN, BACKOFF, HELLO_PATIENCE, LINK_SILENCE_MAX,
-    MESSAGE_BYTES_MAX,
+    APPEND_BYTES_MAX, APPEND_BYTES_MIN, BACKOFF, HELLO_PATIENCE, MESSAGE_BYTES_MAX,
 };
 use crate::log::{LogTail, WriteTime};
 use crate::raft::{LogId, Member, Types, Vote};
 use crate::snapshot::{SnapshotError, SnapshotFile};
 use crate::speed::SpeedReport;
 use crate::timeouts::Timeouts;
+use crate::{Dial, DialError};
 
 /// The header of an answer to `Hello` that has the position of the member's newest entry.
 const NEWEST_HEADER: &str = "aureole-newest-bin";
@@ -100,23 +98,13 @@ pub(crate) enum PeerError {
 #[derive(Clone, Debug)]
 pub(crate) struct Network {
     identity: Arc<Identity>,
-    dial: Arc<dyn Dial>,
+    channels: Channels,
     newest: LogTail,
     /// The snapshot for members that are far behind.
     snapshots: SnapshotFile,
     pub(crate) timeouts: Timeouts,
-    /// Raft's runtime.
-    runtime: Handle,
-    links: Arc<Mutex<BTreeMap<String, Link>>>,
     /// When each member last answered an append.
     answers: Arc<Mutex<BTreeMap<u64, Instant>>>,
-}
-
-/// A channel, and when it was made or last brought an answer.
-#[derive(Clone, Debug)]
-struct Link {
-    channel: Channel,
-    alive_at: Instant,
 }
 
 /// A connection to one member.
@@ -149,12 +137,10 @@ impl Network {
     ) -> Self {
         Self {
             identity,
-            dial,
+            channels: Channels::new(dial),
             newest,
             snapshots,
             timeouts,
-            runtime: Handle::current(),
-            links: Arc::default(),
             answers: Arc::default(),
         }
     }
@@ -186,44 +172,20 @@ impl Network {
         }
     }
 
-    /// Returns the shared channel to an address.
-    pub(crate) fn channel(&self, address: &str) -> Result<Channel, DialError> {
-        let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(link) = links.get(address) {
-            return Ok(link.channel.clone());
-        }
-        let _on_raft = self.runtime.enter();
-        let channel = self.dial.channel(address)?;
-        let link = Link {
-            channel: channel.clone(),
-            alive_at: Instant::now(),
-        };
-        links.insert(address.to_owned(), link);
-        Ok(channel)
-    }
-
-    /// Remembers whether an address answered. A channel that is silent for too long is replaced.
-    fn answered(&self, address: &str, answered: bool) {
-        let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some(link) = links.get_mut(address) else {
-            return;
-        };
-        if answered {
-            link.alive_at = Instant::now();
-        } else if link.alive_at.elapsed() >= LINK_SILENCE_MAX {
-            links.remove(address);
-        }
+    /// Returns the shared channel to a member.
+    pub(crate) fn channel(&self, member: u64, address: &str) -> Result<Channel, DialError> {
+        self.channels.to_member(member, address)
     }
 
     /// Waits until the host's IP address is known.
     pub(crate) async fn resolve(&self, address: &str) {
-        self.dial.resolve(address).await;
+        self.channels.resolve(address).await;
     }
 
     /// Asks the process at an address for its identity.
     pub(crate) async fn hello(&self, address: &str) -> Result<v1::HelloReply, PeerError> {
         // Use a separate channel, because the address may not belong to a member yet.
-        let mut client = RaftClient::new(self.dial.channel(address)?);
+        let mut client = RaftClient::new(self.channels.separate().to(address)?);
         let request = v1::HelloRequest {
             cluster: self.identity.cluster.clone(),
             caller: None,
@@ -285,9 +247,8 @@ impl Peer {
         F: Future<Output = T> + Send,
     {
         let address = &self.member.address;
-        let client = sized(self.network.channel(address)?);
+        let client = sized(self.network.channel(self.target, address)?);
         let answer = tokio::time::timeout(patience, send(client)).await;
-        self.network.answered(address, answer.is_ok());
         answer.map_err(|_| PeerError::Silent {
             target: self.target,
             address: address.clone(),

@@ -19,8 +19,8 @@ use openraft::{ChangeMembers, Vote};
 use tempfile::TempDir;
 use tonic::Code;
 
+use crate::NoDialer;
 use crate::config::{Config, SystemClock};
-use crate::dial::NoDialer;
 use crate::limits::{MEMBERS_MAX, SNAPSHOT_BYTES_MAX};
 use crate::log::{encode_for_tests, newer_for_tests};
 use crate::members::MemberError;

@@ -10,9 +10,9 @@ use openraft::SnapshotPolicy;
 use thiserror::Error;
 use tokio::sync::{Mutex, RwLock, watch};
 
+use crate::Dial;
 use crate::clock::LedgerClock;
 use crate::config::{Clock, Config, Founding, Simulation};
-use crate::dial::Dial;
 use crate::fitness::MemberHealth;
 use crate::group::{
     Group, Halt, LeaderWatch, Reads, alone, found, send_heartbeats_during_writes,

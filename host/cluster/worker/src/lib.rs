@@ -6,12 +6,11 @@
 //!
 //! A worker is built from the engine's types, so this crate exports them too.
 
-mod connect;
 mod limits;
 mod remote;
 mod worker;
 
+pub use aureole_channels::{Dial, DialError};
 pub use aureole_worker_engine::*;
-pub use connect::{Connect, ConnectError};
 pub use remote::{RemoteBlobs, RemoteConfig};
 pub use worker::{FALLBACK_MESSAGE, Worker, WorkerConfig, WorkerMonitor};

@@ -29,6 +29,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use aureole_api::transfer::CHUNK_BYTES;
+use aureole_channels::Channels;
 use aureole_store::{
     BLOB_BYTES_MAX, BlobFile, BlobSource, Blobs, DepotError, Digest, Holder, SMALL_BLOB_BYTES_MAX,
     Upload, pull, pull_to_disk,
@@ -39,7 +40,7 @@ use bytes::Bytes;
 use tokio::sync::{OwnedMutexGuard, Semaphore};
 use tokio::time::{Instant, sleep_until};
 
-use crate::connect::Connect;
+use crate::Dial;
 use crate::limits::{
     BLOB_CACHE_BYTES, BLOB_PATIENCE, BLOB_RETRY, LONG_DOWNLOADS_AT_ONCE, TRANSFERS_AT_ONCE,
 };
@@ -71,7 +72,7 @@ pub struct RemoteBlobs {
 struct Inner {
     config: RemoteConfig,
     cache: Cache,
-    connect: Arc<dyn Connect>,
+    channels: Channels,
     stores: Mutex<CoordinatorClients>,
     /// One permit for each transfer under way.
     transfers: Semaphore,
@@ -84,6 +85,7 @@ struct Inner {
 struct CoordinatorClients {
     /// Addresses to ask first.
     preferred: Vec<String>,
+    /// Kept for their circuit breakers.
     made: BTreeMap<String, CoordinatorStore>,
 }
 
@@ -109,13 +111,13 @@ impl RemoteBlobs {
     ///
     /// # Errors
     /// [`DepotError::InUse`], [`DepotError::Io`].
-    pub async fn open(config: RemoteConfig, connect: Arc<dyn Connect>) -> Result<Self, DepotError> {
+    pub async fn open(config: RemoteConfig, connect: Arc<dyn Dial>) -> Result<Self, DepotError> {
         let cache = Cache::open(&config.dir, config.cache_bytes).await?;
         Ok(Self {
             inner: Arc::new(Inner {
                 config,
                 cache,
-                connect,
+                channels: Channels::new(connect),
                 stores: Mutex::default(),
                 transfers: Semaphore::new(TRANSFERS_AT_ONCE),
                 long_downloads: Arc::new(Semaphore::new(LONG_DOWNLOADS_AT_ONCE)),
@@ -350,7 +352,7 @@ impl Inner {
                 found.push(store.clone());
                 continue;
             }
-            match self.connect.channel(address) {
+            match self.channels.to(address) {
                 Ok(channel) => {
                     let store = CoordinatorStore::new(address.clone(), channel);
                     made.insert(address.clone(), store.clone());

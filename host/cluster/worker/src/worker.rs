@@ -17,7 +17,6 @@
 mod admission;
 mod attempt;
 mod backoff;
-mod caller;
 mod fitness;
 mod heartbeat;
 mod join;
@@ -41,12 +40,12 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use zeroize::Zeroize as _;
 
+use crate::Dial;
 use crate::Error;
 use crate::Provers;
 use crate::Sandboxes;
-use crate::connect::Connect;
 use crate::limits::{EXIT_TIMEOUT, HAND_BACK_TIMEOUT};
-use caller::Caller;
+use aureole_channels::Channels;
 use heartbeat::{Heartbeat, HeartbeatSender};
 use report::Reporter;
 use route::Route;
@@ -102,7 +101,7 @@ struct Context {
     running: Arc<Running>,
     reporter: Reporter,
     route: Arc<Route>,
-    caller: Arc<Caller>,
+    channels: Channels,
     /// Locked from the start of a Join until its answer is stored in `route`.
     joining: Mutex<()>,
     recording: admission::KeptRecording,
@@ -170,7 +169,7 @@ impl Worker {
     /// [`Error::Thread`] if the heartbeats' thread does not.
     pub async fn start(
         config: WorkerConfig,
-        connect: impl Connect,
+        connect: impl Dial,
         depot: SharedBlobs,
         sandboxes: Sandboxes,
         provers: Provers,
@@ -178,16 +177,16 @@ impl Worker {
         let (sandboxes_ready, provers_ready) = tokio::join!(sandboxes.fill(), provers.fill());
         sandboxes_ready?;
         provers_ready?;
-        let connect: Arc<dyn Connect> = Arc::new(connect);
+        let connect: Arc<dyn Dial> = Arc::new(connect);
         let stop = CancellationToken::new();
         let instance = draw_instance();
         let route = Arc::new(Route::new(config.coordinators.clone()));
-        let caller = Arc::new(Caller::new(Arc::clone(&connect)));
+        let channels = Channels::new(Arc::clone(&connect));
         let running = Arc::new(Running::new());
         let (reporter, progress) = Reporter::new(
             config.id.clone(),
             Arc::clone(&route),
-            Arc::clone(&caller),
+            channels.clone(),
             Arc::clone(&running),
         );
         let reporting = tokio::spawn(progress);
@@ -209,7 +208,7 @@ impl Worker {
             running,
             reporter,
             route,
-            caller,
+            channels,
             joining: Mutex::default(),
             recording: admission::KeptRecording::default(),
             fitness: fitness::HealthMonitor::default(),

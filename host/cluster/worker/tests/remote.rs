@@ -18,7 +18,7 @@ use aureole_api::internal::v1;
 use aureole_api::internal::v1::blobs_server::{self, BlobsServer};
 use aureole_api::transfer;
 use aureole_store::{Blobs, Depot, DepotError, Digest};
-use aureole_worker::{Connect, ConnectError, RemoteBlobs, RemoteConfig};
+use aureole_worker::{Dial, DialError, RemoteBlobs, RemoteConfig};
 use bytes::Bytes;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
@@ -168,10 +168,10 @@ impl Running {
     }
 }
 
-fn connect() -> Arc<dyn Connect> {
-    Arc::new(|address: &str| -> Result<Channel, ConnectError> {
+fn connect() -> Arc<dyn Dial> {
+    Arc::new(|address: &str| -> Result<Channel, DialError> {
         let endpoint = Endpoint::from_shared(format!("http://{address}"));
-        let endpoint = endpoint.map_err(|error| ConnectError {
+        let endpoint = endpoint.map_err(|error| DialError {
             address: address.to_owned(),
             reason: error.to_string(),
         })?;

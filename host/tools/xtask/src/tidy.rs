@@ -127,10 +127,12 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/verify/page", &[]),
     ("host/sandbox/draw", &["ir"]),
     ("host/cluster/store", &["ledger", "receipts"]),
+    ("host/cluster/channels", &["api"]),
     (
         "host/cluster/coordinator",
         &[
             "api",
+            "channels",
             "files",
             "ledger",
             "receipts",
@@ -156,6 +158,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         "host/cluster/worker",
         &[
             "api",
+            "channels",
             "ir",
             "ledger",
             "prover",

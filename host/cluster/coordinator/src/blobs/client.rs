@@ -7,17 +7,17 @@ use aureole_api::internal::v1;
 use aureole_api::internal::v1::replica_uploads_client::ReplicaUploadsClient;
 use aureole_api::internal::v1::replicas_client::ReplicasClient;
 use aureole_api::transfer;
+use aureole_channels::Channel;
 use aureole_ledger::{Digest, TaskId};
 use aureole_store::{Holder, HolderError, IdleTimer, InputKey, Part, Upload, unseen_time};
 use bytes::Bytes;
 use thiserror::Error;
 use tokio::time::{error::Elapsed, timeout};
-use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 use super::limits::CALL_PATIENCE;
 use super::peers::{Membership, Peers};
-use crate::dial::DialError;
+use crate::DialError;
 
 /// A call to another member failed.
 #[derive(Debug, Error)]
@@ -118,7 +118,7 @@ pub(super) fn peers_of(peers: &dyn Peers, group: &Membership) -> Vec<Peer> {
 impl Peer {
     fn dial(peers: &dyn Peers, member: u64, address: &str) -> Result<Self, PeerError> {
         let channel = peers
-            .channel(address)
+            .channel(member, address)
             .map_err(|source| PeerError::Dial { member, source })?;
         Ok(Self {
             member,
@@ -380,14 +380,17 @@ mod tests {
             self.0.clone()
         }
 
-        fn channel(&self, address: &str) -> Result<Channel, DialError> {
-            let endpoint = Endpoint::from_shared(format!("http://{address}"));
-            endpoint
-                .map(|endpoint| endpoint.connect_lazy())
-                .map_err(|error| DialError {
-                    address: address.to_owned(),
-                    reason: error.to_string(),
-                })
+        fn channel(&self, member: u64, address: &str) -> Result<Channel, DialError> {
+            let dial = |address: &str| {
+                let endpoint = Endpoint::from_shared(format!("http://{address}"));
+                endpoint
+                    .map(|endpoint| endpoint.connect_lazy())
+                    .map_err(|error| DialError {
+                        address: address.to_owned(),
+                        reason: error.to_string(),
+                    })
+            };
+            aureole_channels::Channels::new(std::sync::Arc::new(dial)).to_member(member, address)
         }
     }
 

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
-use tonic::transport::Channel;
+use aureole_channels::{Channel, Channels};
 
-use crate::dial::{Dial, DialError};
+use crate::{Dial, DialError};
 
 /// The members as this one knows them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,11 +24,11 @@ pub trait Peers: Send + Sync + fmt::Debug + 'static {
     /// The members as of now.
     fn group(&self) -> Membership;
 
-    /// A channel to a member's address.
+    /// A channel to a member.
     ///
     /// # Errors
     /// The address cannot be dialled.
-    fn channel(&self, address: &str) -> Result<Channel, DialError>;
+    fn channel(&self, member: u64, address: &str) -> Result<Channel, DialError>;
 }
 
 /// Returns the current members.
@@ -37,9 +37,8 @@ type MembershipSource = Box<dyn Fn() -> Membership + Send + Sync>;
 /// The members of a coordinator that starts later than its users. Until it is attached the list is
 /// empty, and everything that needs a majority is refused.
 pub struct Links {
-    dial: Arc<dyn Dial>,
     ask: OnceLock<MembershipSource>,
-    channels: Mutex<BTreeMap<String, Channel>>,
+    channels: Channels,
 }
 
 // === impl Membership ===
@@ -86,9 +85,8 @@ impl Links {
     /// Creates links without members. Call [`Self::attach`] later.
     pub fn new(dial: Arc<dyn Dial>) -> Self {
         Self {
-            dial,
             ask: OnceLock::new(),
-            channels: Mutex::default(),
+            channels: Channels::new(dial),
         }
     }
 
@@ -103,25 +101,14 @@ impl Peers for Links {
         self.ask.get().map(|ask| ask()).unwrap_or_default()
     }
 
-    fn channel(&self, address: &str) -> Result<Channel, DialError> {
-        let mut channels = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(channel) = channels.get(address) {
-            return Ok(channel.clone());
-        }
-        let channel = self.dial.channel(address)?;
-        let group = self.group();
-        // Channels to members that left are closed.
-        channels.retain(|kept, _| group.addresses.values().any(|address| address == kept));
-        channels.insert(address.to_owned(), channel.clone());
-        Ok(channel)
+    fn channel(&self, member: u64, address: &str) -> Result<Channel, DialError> {
+        self.channels.to_member(member, address)
     }
 }
 
 impl fmt::Debug for Links {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Links")
-            .field("dial", &self.dial)
-            .finish_non_exhaustive()
+        f.debug_struct("Links").finish_non_exhaustive()
     }
 }
 

@@ -93,8 +93,8 @@ mod tests {
     use tracing::span::{Attributes, Id, Record};
     use tracing::{Event, Metadata, Subscriber};
 
+    use crate::NoDialer;
     use crate::config::{Config, SystemClock};
-    use crate::dial::NoDialer;
     use crate::start::member;
 
     /// Counts the log lines in which openraft warns of a second shutdown.

@@ -164,8 +164,8 @@ mod tests {
     use tokio::time::timeout;
 
     use super::*;
+    use crate::NoDialer;
     use crate::config::{Clock, Config, SystemClock};
-    use crate::dial::NoDialer;
     use crate::start::member;
 
     const PATIENCE: Duration = Duration::from_secs(10);

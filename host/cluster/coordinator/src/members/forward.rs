@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::members_client::MembersClient;
+use aureole_channels::Channel;
 use aureole_ledger::Act;
-use tonic::transport::Channel;
 use tonic::{Code, Response, Status};
 
 use super::{ClusterStatus, MemberError};
@@ -65,7 +65,7 @@ impl Group {
 
     /// Asks a member about itself. `None` if it does not answer.
     pub(super) async fn ask_itself(&self, id: u64, address: &str) -> Option<SelfReport> {
-        let mut client = MembersClient::new(self.network.channel(address).ok()?);
+        let mut client = MembersClient::new(self.network.channel(id, address).ok()?);
         let request = v1::MembersRequest {
             forwarded: true,
             brief: true,
@@ -128,7 +128,7 @@ impl Group {
     where
         F: Future<Output = Answer> + Send,
     {
-        let client = MembersClient::new(self.network.channel(&leader.address)?);
+        let client = MembersClient::new(self.network.channel(leader.id, &leader.address)?);
         let answer = tokio::time::timeout(patience, send(client)).await;
         let answer = answer.map_err(|_| MemberError::Undecided { waited: patience })?;
         let failed = |status: Status| MemberError::Leader {

@@ -21,12 +21,12 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::{ClusterStatus, MemberError};
 use crate::config::{Config, Founding, SystemClock};
-use crate::dial::{Dial, DialError};
 use crate::group::Group;
 use crate::limits::START_PATIENCE;
 use crate::network::RaftService;
 use crate::raft::{Member, Metrics};
 use crate::start::{Started, member};
+use crate::{Dial, DialError};
 
 /// Connects without TLS.
 #[derive(Debug)]

@@ -88,7 +88,7 @@ impl AuditRecorder {
         let leader = self.group.leader_in(&self.group.raft.metrics().borrow());
         match leader {
             Some(leader) if leader.id == me => self.put(command.clone()).await,
-            Some(leader) => self.pass_on(&leader.address, command).await,
+            Some(leader) => self.pass_on(leader.id, &leader.address, command).await,
             None if self.group.member(me).is_some() => Err(AuditFailure::Missed(
                 "the cluster has no leader at the moment".to_owned(),
             )),
@@ -98,9 +98,9 @@ impl AuditRecorder {
 
     /// Sends an act to every other member, because a member that was just removed knows no leader.
     async fn ask_around(&self, command: &Command) -> Result<(), AuditFailure> {
-        let others = self.group.members().into_values();
-        let ask = |address: String| async move { self.pass_on(&address, command).await };
-        let asked = others.map(|member| ask(member.address));
+        let others = self.group.members().into_iter();
+        let asked = others
+            .map(|(id, member)| async move { self.pass_on(id, &member.address, command).await });
         let mut answers: FuturesUnordered<_> = asked.collect();
         let mut why = "there are no other members".to_owned();
         while let Some(answer) = answers.next().await {
@@ -112,12 +112,17 @@ impl AuditRecorder {
         Err(AuditFailure::Missed(why))
     }
 
-    async fn pass_on(&self, address: &str, command: &Command) -> Result<(), AuditFailure> {
+    async fn pass_on(
+        &self,
+        member: u64,
+        address: &str,
+        command: &Command,
+    ) -> Result<(), AuditFailure> {
         let missed = |why: &str| AuditFailure::Missed(format!("the member at {address}: {why}"));
         let refused = |why: &str| AuditFailure::Refused(format!("the member at {address}: {why}"));
         let encoded = command.encode();
         let encoded = encoded.map_err(|error| AuditFailure::Refused(error.to_string()))?;
-        let channel = self.group.network.channel(address);
+        let channel = self.group.network.channel(member, address);
         let channel = channel.map_err(|error| missed(&error.to_string()))?;
         let mut client = MembersClient::new(channel);
         let request = v1::RecordActRequest { command: encoded };

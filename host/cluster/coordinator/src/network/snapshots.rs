@@ -48,7 +48,8 @@ impl Peer {
         };
         let parts = std::iter::once(first).chain(SnapshotChunks::of(data));
         let address = &self.member.address;
-        let mut client = sized(self.network.dial.channel(address)?);
+        let channels = self.network.channels.separate();
+        let mut client = sized(channels.to_member(self.target, address)?);
         let timer = IdleTimer::default();
         let sent = client.install(timer.watch(futures::stream::iter(parts)));
         let answer = timer.run(SNAPSHOT_PATIENCE, sent).await;

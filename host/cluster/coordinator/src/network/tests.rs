@@ -23,13 +23,13 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::message::encode;
 use super::{Answer, Network, Peer, RpcError};
-use crate::dial::{Dial, DialError};
 use crate::identity::Identity;
 use crate::limits::APPEND_BYTES_MIN;
 use crate::log::LogStore;
 use crate::raft::{Entry, LogId, Member, SnapshotMeta, Types, Vote};
 use crate::runtime::RaftRuntime;
 use crate::snapshot::{SnapshotFile, SnapshotState};
+use crate::{Dial, DialError};
 
 /// The timeout for an answer: short enough for a test to wait for it.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -305,6 +305,6 @@ async fn a_connection_to_a_member_is_always_opened_on_the_raft_runtime() {
         )
     };
     // A follower's upkeep does this: it calls the leader before Raft needs the channel.
-    let _channel = network.channel("127.0.0.1:1").unwrap();
+    let _channel = network.channel(2, "127.0.0.1:1").unwrap();
     assert!(dial.on_rafts.load(Ordering::SeqCst));
 }

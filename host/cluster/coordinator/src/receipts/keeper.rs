@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::log_client::LogClient;
+use aureole_channels::Channel;
 use aureole_receipts::{Head, Tree, limits::NOTE_BYTES_MAX};
 use aureole_store::{TileLog, TileLogError, Upkeep};
 use tokio::task::JoinHandle;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;
-use tonic::transport::Channel;
 
 use super::damage::{Verdict, chain, inspect};
 use super::signer::{CheckpointSigner, SignerError};
@@ -276,7 +276,7 @@ impl Shared {
         let group = self.peers.group();
         let mut foreign = false;
         for (member, address) in group.others() {
-            match self.pull_from(address, tree).await {
+            match self.pull_from(member, address, tree).await {
                 Ok(()) => {
                     tracing::info!(
                         member,
@@ -306,8 +306,8 @@ impl Shared {
         self.log.report(Upkeep::Filling, Some(told));
     }
 
-    async fn pull_from(&self, address: &str, tree: &Tree) -> Result<(), PullError> {
-        let mut client = self.client(address)?;
+    async fn pull_from(&self, member: u64, address: &str, tree: &Tree) -> Result<(), PullError> {
+        let mut client = self.client(member, address)?;
         let mut backfill = self.log.backfill();
         while let Some(bundle) = backfill.next(tree.size()) {
             let path = bundle.to_string();
@@ -320,8 +320,8 @@ impl Shared {
         Ok(backfill.finish(tree)?)
     }
 
-    fn client(&self, address: &str) -> Result<LogClient<Channel>, PullError> {
-        let channel = self.peers.channel(address)?;
+    fn client(&self, member: u64, address: &str) -> Result<LogClient<Channel>, PullError> {
+        let channel = self.peers.channel(member, address)?;
         let client = LogClient::new(channel);
         Ok(client.max_decoding_message_size(NOTE_BYTES_MAX))
     }
@@ -333,9 +333,10 @@ impl Shared {
         }
         let leader = self.coordinator.leader().now().map(|leader| leader.id);
         let group = self.peers.group();
-        if let Some(address) = leader.and_then(|leader| group.addresses.get(&leader))
+        if let Some(member) = leader
+            && let Some(address) = group.addresses.get(&member)
             && self
-                .fetch(address)
+                .fetch(member, address)
                 .await
                 .is_ok_and(|reply| reply.leads_from_original)
         {
@@ -362,7 +363,7 @@ impl Shared {
             return;
         }
         for (member, address) in self.peers.group().others() {
-            let Ok(Some(note)) = self.fetch(address).await.map(|reply| reply.note) else {
+            let Ok(Some(note)) = self.fetch(member, address).await.map(|reply| reply.note) else {
                 continue;
             };
             if let Err(error) = self.signer.adopt(note).await {
@@ -375,8 +376,8 @@ impl Shared {
         }
     }
 
-    async fn fetch(&self, address: &str) -> Result<v1::GetCheckpointReply, PullError> {
-        let mut client = self.client(address)?;
+    async fn fetch(&self, member: u64, address: &str) -> Result<v1::GetCheckpointReply, PullError> {
+        let mut client = self.client(member, address)?;
         let call = client.get_checkpoint(v1::GetCheckpointRequest {});
         within(call).await
     }

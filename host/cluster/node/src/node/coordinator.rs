@@ -6,6 +6,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use aureole_channels::Addressee;
 use aureole_coordinator::blobs::{
     BlobMaintainer, BlobMaintainerConfig, BlobsService, Collector, DirectService, KeyRing, Links,
     ReplicasService, Replicated, Roots, UploadsService,
@@ -22,7 +23,7 @@ use aureole_worker_engine::{Provers, ProversConfig, Sandboxes};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
-use tonic::service::interceptor::InterceptedService;
+use tonic::service::interceptor::{InterceptedService, InterceptorLayer};
 
 use super::acceptor;
 use super::disk::DiskGuard;
@@ -289,6 +290,7 @@ impl Member {
         };
         let router = transport
             .server()?
+            .layer(InterceptorLayer::new(Addressee(coordinator.id())))
             .add_service(InterceptedService::new(
                 coordinator.raft_service(),
                 members.clone(),

@@ -10,7 +10,7 @@ use aureole_coordinator::{Speeds, TimedPart};
 use aureole_store::SharedBlobs;
 use aureole_telemetry::WorkerMeters;
 use aureole_worker::{
-    Connect, ConnectError, Provers, RemoteBlobs, RemoteConfig, Sandboxes, Worker, WorkerConfig,
+    Dial, DialError, Provers, RemoteBlobs, RemoteConfig, Sandboxes, Worker, WorkerConfig,
     WorkerMonitor,
 };
 use tonic::transport::Channel;
@@ -21,7 +21,7 @@ use crate::config::Config;
 use crate::desk::check::Checker;
 use crate::link::Link;
 use crate::metrics::WorkerSource;
-use crate::tls::{Transport, lazy_channel, write_public};
+use crate::tls::{Transport, write_public};
 
 /// Placeholder address of the coordinator in this process, which is reached in memory.
 const IN_PROCESS: &str = "coordinator.internal:0";
@@ -35,19 +35,12 @@ struct Connector {
     here: Option<Link>,
 }
 
-impl Connect for Connector {
-    fn channel(&self, address: &str) -> Result<Channel, ConnectError> {
+impl Dial for Connector {
+    fn channel(&self, address: &str) -> Result<Channel, DialError> {
         if let (IN_PROCESS, Some(link)) = (address, &self.here) {
             return Ok(link.channel());
         }
-        let endpoint = self
-            .transport
-            .endpoint(address)
-            .map_err(|error| ConnectError {
-                address: address.to_owned(),
-                reason: error.to_string(),
-            })?;
-        Ok(lazy_channel(&endpoint))
+        self.transport.channel(address)
     }
 }
 
@@ -82,10 +75,7 @@ pub(super) async fn start(
         None => {
             let mut cache = RemoteConfig::new(config.data_dir.join("blobs"), coordinators.clone());
             cache.meters = meters.clone();
-            let bulk = Connector {
-                transport: Transport::Bulk(Box::new(transport.clone())),
-                here: None,
-            };
+            let bulk = Transport::Bulk(Box::new(transport.clone()));
             let opened = Arc::new(RemoteBlobs::open(cache, Arc::new(bulk)).await?);
             remote = Some(opened.clone());
             opened

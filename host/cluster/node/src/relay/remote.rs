@@ -1,18 +1,17 @@
 //! The gRPC client that sends verbs to another coordinator's desk.
 
-use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::Problem;
 use aureole_api::internal::v1::desk_client::DeskClient;
 use aureole_api::internal::v1::{self, blob_part, upload_part, verb_reply};
-use aureole_api::leader::{COORDINATORS_MAX, LeaderSearch, Redirect};
+use aureole_api::leader::{LeaderSearch, Redirect};
+use aureole_channels::{Channel, Channels, DialError};
 use aureole_ledger::Digest;
 use aureole_telemetry::TRACEPARENT;
 use aureole_verbs::{Answer as _, Blob, Principal, PutPlugin, Verb, WireAnswer};
 use bytes::Bytes;
-use tonic::transport::Channel;
 use tonic::{Response, Status};
 
 use super::RelayError;
@@ -40,22 +39,31 @@ const BULK_BYTES: usize = 256 << 10;
 
 /// Calls coordinators' desks.
 pub(super) struct Remote {
-    transport: Transport,
     search: LeaderSearch,
-    /// By address, and by whether the connection is for large requests.
-    desks: Mutex<Desks>,
+    small: Channels,
+    /// For requests above [`BULK_BYTES`].
+    bulk: Channels,
 }
-
-type Desks = BTreeMap<(String, bool), DeskClient<Channel>>;
 
 // === impl Remote ===
 
 impl Remote {
     pub(super) fn new(transport: Transport, search: LeaderSearch) -> Self {
+        let bulk = Transport::Bulk(Box::new(transport.clone()));
+        let small = move |address: &str| {
+            let endpoint = transport.endpoint(address).map_err(|error| DialError {
+                address: address.to_owned(),
+                reason: error.to_string(),
+            })?;
+            let endpoint = endpoint.http2_keep_alive_interval(KEEPALIVE);
+            Ok(lazy_channel(
+                &endpoint.keep_alive_timeout(KEEPALIVE_TIMEOUT),
+            ))
+        };
         Self {
-            transport,
             search,
-            desks: Mutex::default(),
+            small: Channels::new(Arc::new(small)),
+            bulk: Channels::new(Arc::new(bulk)),
         }
     }
 
@@ -188,12 +196,7 @@ impl Remote {
                 Err(RelayError::Problem(Problem::new(code, detail)))
             }
             Err(status) => {
-                let redirect = Redirect::of(&status);
-                if redirect.is_none() {
-                    // Drop the failed connection, so that the next try reconnects.
-                    self.lock().retain(|(to, _), _| to != address);
-                }
-                self.search.doubt(address, redirect);
+                self.search.doubt(address, Redirect::of(&status));
                 let why = explain(&status).unwrap_or_else(|| status.message().to_owned());
                 Err(RelayError::NoLeader(format!("{address}: {why}")))
             }
@@ -202,34 +205,17 @@ impl Remote {
 
     /// Returns a client for a request of so many bytes.
     fn desk(&self, address: &str, bytes: usize) -> Result<DeskClient<Channel>, RelayError> {
-        let (mut desks, key) = (self.lock(), (address.to_owned(), bytes > BULK_BYTES));
-        if let Some(desk) = desks.get(&key) {
-            return Ok(desk.clone());
-        }
-        let endpoint = match key.1 {
-            true => Transport::Bulk(Box::new(self.transport.clone())).endpoint(address),
-            false => self.transport.endpoint(address).map(|it| {
-                it.http2_keep_alive_interval(KEEPALIVE)
-                    .keep_alive_timeout(KEEPALIVE_TIMEOUT)
-            }),
+        let channels = match bytes > BULK_BYTES {
+            true => &self.bulk,
+            false => &self.small,
         };
-        let endpoint = endpoint.map_err(|error| {
+        let channel = channels.to(address).map_err(|error| {
             self.search.doubt(address, None);
-            RelayError::NoLeader(error.to_string())
+            RelayError::NoLeader(error.reason)
         })?;
-        // Drop the connections to former members. Current members are reconnected on demand.
-        if desks.len() >= 2 * COORDINATORS_MAX {
-            desks.clear();
-        }
-        let desk = DeskClient::new(lazy_channel(&endpoint))
+        Ok(DeskClient::new(channel)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
-            .max_encoding_message_size(MESSAGE_BYTES_MAX);
-        desks.insert(key, desk.clone());
-        Ok(desk)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Desks> {
-        self.desks.lock().unwrap_or_else(PoisonError::into_inner)
+            .max_encoding_message_size(MESSAGE_BYTES_MAX))
     }
 }
 

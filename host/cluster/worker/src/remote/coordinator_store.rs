@@ -8,11 +8,11 @@ use aureole_api::internal::v1::blobs_client::BlobsClient;
 use aureole_api::internal::v1::direct_client::DirectClient;
 use aureole_api::internal::v1::uploads_client::UploadsClient;
 use aureole_api::transfer;
+use aureole_channels::Channel;
 use aureole_store::{DepotError, Digest, HolderError, IdleTimer, Part, Upload, unseen_time};
 use bytes::Bytes;
 use recloser::{AsyncRecloser, Recloser};
 use tokio::time::{Instant, error::Elapsed, timeout};
-use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 use super::pace::Pace;

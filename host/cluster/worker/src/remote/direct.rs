@@ -7,9 +7,9 @@ use std::path::Path;
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::direct_client::DirectClient;
+use aureole_channels::Channel;
 use aureole_store::{Address, BLOB_BYTES_MAX, BlobFile, Digest, Incoming, SharedName};
 use tokio::time::timeout;
-use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 use super::RemoteBlobs;

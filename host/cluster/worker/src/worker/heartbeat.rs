@@ -7,20 +7,21 @@
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 
+use aureole_api::internal::v1::workers_client::WorkersClient;
 use aureole_api::internal::v1::{HeartbeatReply, HeartbeatRequest, WarmCircuits};
 use aureole_api::leader::Redirect;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};
 
-use super::caller::Caller;
 use super::join::warm;
 use super::route::{Leader, Route};
 use super::running::{AttemptKey, Ended, Running};
+use crate::Dial;
 use crate::Error;
 use crate::Provers;
-use crate::connect::Connect;
 use crate::limits::{HEARTBEAT_TIMEOUT, HEARTBEATS_MISSED_MAX, REDIALS_MAX};
+use aureole_channels::Channels;
 
 /// The heartbeat thread.
 #[derive(Debug)]
@@ -32,7 +33,7 @@ pub(super) struct Heartbeat {
 pub(super) struct HeartbeatSender {
     pub(super) worker_id: String,
     pub(super) instance: [u8; 16],
-    pub(super) connect: Arc<dyn Connect>,
+    pub(super) connect: Arc<dyn Dial>,
     pub(super) route: Arc<Route>,
     pub(super) running: Arc<Running>,
     pub(super) provers: Provers,
@@ -80,26 +81,26 @@ impl Heartbeat {
 impl HeartbeatSender {
     async fn beat(self) {
         // Create the channels in this runtime, so that their connections are driven here too.
-        let caller = Caller::new(Arc::clone(&self.connect));
+        let channels = Channels::new(Arc::clone(&self.connect));
         loop {
             let leader = self.route.wait().await;
             tokio::select! {
-                () = self.beat_at(&leader, &caller) => {}
+                () = self.beat_at(&leader, &channels) => {}
                 () = self.route.left(&leader) => {}
             }
-            caller.hang_up(&leader.address);
+            channels.hang_up(&leader.address);
         }
     }
 
     /// Sends heartbeats until this leader refuses one or stops answering.
-    async fn beat_at(&self, leader: &Leader, caller: &Caller) {
+    async fn beat_at(&self, leader: &Leader, channels: &Channels) {
         let (mut missed, mut redials) = (0, 0);
         // Send the warm circuits again: the Join's list may predate the last proof.
         let mut told = None;
         loop {
             let warm = Some(warm(&self.provers));
             let news = (warm != told).then(|| warm.clone()).flatten();
-            match self.call(leader, caller, news).await {
+            match self.call(leader, channels, news).await {
                 Ok(reply) => {
                     (missed, redials) = (0, 0);
                     told = warm;
@@ -107,7 +108,7 @@ impl HeartbeatSender {
                 }
                 Err(status) if redials < REDIALS_MAX && is_behind_balancer(leader, &status) => {
                     redials += 1;
-                    caller.hang_up(&leader.address);
+                    channels.hang_up(&leader.address);
                     continue;
                 }
                 Err(status) => {
@@ -122,7 +123,7 @@ impl HeartbeatSender {
                     if missed >= HEARTBEATS_MISSED_MAX {
                         return self.route.doubt(leader, None);
                     }
-                    caller.hang_up(&leader.address);
+                    channels.hang_up(&leader.address);
                 }
             }
             sleep(self.running.heartbeat()).await;
@@ -132,7 +133,7 @@ impl HeartbeatSender {
     async fn call(
         &self,
         leader: &Leader,
-        caller: &Caller,
+        channels: &Channels,
         warm: Option<WarmCircuits>,
     ) -> Result<HeartbeatReply, Status> {
         let running = self.running.keys().into_iter();
@@ -142,8 +143,9 @@ impl HeartbeatSender {
             instance: self.instance.to_vec(),
             warm,
         };
-        let mut client = caller
-            .client(&leader.address)
+        let mut client = channels
+            .to(&leader.address)
+            .map(WorkersClient::new)
             .map_err(|error| Status::unavailable(error.to_string()))?;
         let began = Instant::now();
         let reply = timeout(HEARTBEAT_TIMEOUT, client.heartbeat(request)).await;
@@ -186,8 +188,8 @@ mod tests {
 
     use super::*;
     use crate::ChildCommand;
+    use crate::DialError;
     use crate::ProversConfig;
-    use crate::connect::ConnectError;
 
     #[test]
     fn the_thread_ends_while_a_name_is_still_being_resolved() {
@@ -195,13 +197,13 @@ mod tests {
         let (resolved, answer) = mpsc::channel::<()>();
         let answer = Arc::new(Mutex::new(answer));
         // Block on a blocking thread, as a channel's DNS lookup does.
-        let connect = move |address: &str| -> Result<Channel, ConnectError> {
+        let connect = move |address: &str| -> Result<Channel, DialError> {
             let (begun, answer) = (begun.clone(), Arc::clone(&answer));
             spawn_blocking(move || {
                 let _ = begun.send(());
                 let _ = answer.lock().unwrap().recv();
             });
-            Err(ConnectError {
+            Err(DialError {
                 address: address.to_owned(),
                 reason: "its name is being resolved".to_owned(),
             })

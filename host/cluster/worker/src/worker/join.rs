@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use aureole_api::internal::v1::workers_client::WorkersClient;
 use aureole_api::internal::v1::{self, assignment};
 use aureole_api::leader::Redirect;
 use tokio::time::{Instant, sleep, timeout};
@@ -74,7 +75,7 @@ async fn round(
         }
         let end = visit(context, attempts, &address).await;
         // The next try uses a new connection: this one may lead to a host that is gone.
-        context.caller.hang_up(&address);
+        context.channels.hang_up(&address);
         match end {
             Ok(lasted) if lasted >= STEADY => {
                 waits.reset();
@@ -108,8 +109,9 @@ async fn visit(
     address: &str,
 ) -> Result<Duration, Status> {
     let mut client = context
-        .caller
-        .client(address)
+        .channels
+        .to(address)
+        .map(WorkersClient::new)
         .map_err(|error| Status::unavailable(error.to_string()))?;
     let joining = context.joining.lock().await;
     let mut trouble = context.fitness.watch();
@@ -158,7 +160,11 @@ pub(super) async fn tell_draining(context: &Context) {
         // arrives. Without the answer there is no leader to tell, and that lease would expire.
         drop(context.joining.lock().await);
         let leader = context.route.leader()?;
-        let mut client = context.caller.client(&leader.address).ok()?;
+        let mut client = context
+            .channels
+            .to(&leader.address)
+            .map(WorkersClient::new)
+            .ok()?;
         let worker_id = context.config.id.clone();
         client.drain(v1::DrainRequest { worker_id }).await.err()
     };
@@ -179,7 +185,7 @@ pub(super) async fn tell_end(context: &Context) {
     let Some(leader) = context.route.leader() else {
         return;
     };
-    let Ok(mut client) = context.caller.client(&leader.address) else {
+    let Ok(mut client) = context.channels.to(&leader.address).map(WorkersClient::new) else {
         return;
     };
     // A group without a leader must not make the stop longer.

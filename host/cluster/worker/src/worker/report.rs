@@ -10,21 +10,21 @@ use std::time::Duration;
 use aureole_api::internal::v1::workers_client::WorkersClient;
 use aureole_api::internal::v1::{self, complete_request};
 use aureole_api::leader::Redirect;
+use aureole_channels::Channel;
 use aureole_telemetry::{TRACEPARENT, traceparent};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
-use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status};
 use tracing::Span;
 
 use super::backoff::Backoff;
-use super::caller::Caller;
 use super::route::Route;
 use super::running::{AttemptKey, Ended, Guard, Running};
 use crate::Error;
 use crate::Problem;
 use crate::Stage;
 use crate::limits::{CALL_TIMEOUT, COMPLETE_TIMEOUT, REPORT_TIMEOUT};
+use aureole_channels::Channels;
 
 /// Most stages queued for reporting. An attempt has six, and each is sent within a millisecond.
 const STAGES_MAX: usize = 256;
@@ -47,7 +47,7 @@ pub(super) struct FinishedAttempt {
 pub(super) struct Reporter {
     worker_id: String,
     route: Arc<Route>,
-    caller: Arc<Caller>,
+    channels: Channels,
     running: Arc<Running>,
     stages: mpsc::Sender<v1::ProgressRequest>,
 }
@@ -59,16 +59,16 @@ impl Reporter {
     pub(super) fn new(
         worker_id: String,
         route: Arc<Route>,
-        caller: Arc<Caller>,
+        channels: Channels,
         running: Arc<Running>,
     ) -> (Self, impl Future<Output = ()> + Send + 'static) {
         let (stages, queue) = mpsc::channel(STAGES_MAX);
-        let telling = tell_stages(Arc::clone(&route), Arc::clone(&caller), queue);
+        let telling = tell_stages(Arc::clone(&route), channels.clone(), queue);
         (
             Self {
                 worker_id,
                 route,
-                caller,
+                channels,
                 running,
                 stages,
             },
@@ -101,7 +101,9 @@ impl Reporter {
     /// If the call fails, they begin after the preparation.
     pub(super) async fn offer_key(&self, key: &AttemptKey, prepared: &v1::CircuitPrepared) {
         let leader = self.route.leader();
-        let Some(mut client) = leader.and_then(|it| self.caller.client(&it.address).ok()) else {
+        let Some(mut client) =
+            leader.and_then(|it| self.channels.to(&it.address).map(WorkersClient::new).ok())
+        else {
             return;
         };
         self.running.free_slot(key);
@@ -262,7 +264,11 @@ impl Reporter {
                 leader = timeout_at(deadline, self.route.wait()) => leader.ok()?,
                 () = ended(guard) => return None,
             };
-            let client = self.caller.client(&leader.address).ok()?;
+            let client = self
+                .channels
+                .to(&leader.address)
+                .map(WorkersClient::new)
+                .ok()?;
             // A retry at another leader gets the same answer: a completion is accepted once.
             let answer = tokio::select! {
                 answer = timeout(limit, call(client)) => answer,
@@ -327,7 +333,7 @@ fn traced<T>(message: T, parent: Option<&str>) -> Request<T> {
 
 async fn tell_stages(
     route: Arc<Route>,
-    caller: Arc<Caller>,
+    channels: Channels,
     mut queue: mpsc::Receiver<v1::ProgressRequest>,
 ) {
     while let Some(request) = queue.recv().await {
@@ -335,7 +341,7 @@ async fn tell_stages(
         let Some(leader) = route.leader() else {
             continue;
         };
-        let Ok(mut client) = caller.client(&leader.address) else {
+        let Ok(mut client) = channels.to(&leader.address).map(WorkersClient::new) else {
             continue;
         };
         let told = tokio::select! {

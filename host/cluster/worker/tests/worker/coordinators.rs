@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use aureole_api::internal::v1::workers_server::{Workers, WorkersServer};
 use aureole_api::internal::v1::{self, assignment};
 use aureole_api::leader::Redirect;
-use aureole_worker::ConnectError;
+use aureole_worker::DialError;
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::sync::{mpsc, watch};
@@ -269,9 +269,9 @@ impl Coordinators {
 }
 
 /// Connections for a worker.
-pub fn connect(address: &str) -> Result<Channel, ConnectError> {
+pub fn connect(address: &str) -> Result<Channel, DialError> {
     let endpoint = Endpoint::from_shared(format!("http://{address}"));
-    let endpoint = endpoint.map_err(|error| ConnectError {
+    let endpoint = endpoint.map_err(|error| DialError {
         address: address.to_owned(),
         reason: error.to_string(),
     })?;

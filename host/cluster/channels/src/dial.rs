@@ -1,6 +1,4 @@
-//! Connects members with each other. The process provides the TLS settings.
-
-use std::fmt;
+//! Opens connections to coordinators. The process provides the TLS settings.
 
 use thiserror::Error;
 use tonic::transport::Channel;
@@ -15,12 +13,12 @@ pub struct DialError {
     pub reason: String,
 }
 
-/// Makes channels to members.
+/// Makes connections to coordinators.
 ///
-/// The channel must be lazy: it connects when the first request is sent, and again after it was
-/// lost. It must not wait longer than about a second for a connection. Called on a runtime.
+/// A channel must be lazy: it connects at its first call, and again after its connection was lost. It must give up
+/// within a few seconds if connecting fails or the peer stops answering pings.
 #[async_trait::async_trait]
-pub trait Dial: Send + Sync + fmt::Debug + 'static {
+pub trait Dial: Send + Sync + 'static {
     /// Returns a new channel to host:port.
     ///
     /// # Errors
@@ -29,6 +27,15 @@ pub trait Dial: Send + Sync + fmt::Debug + 'static {
 
     /// Waits until the host's IP address is known, so that the next call's timeout includes no look-up.
     async fn resolve(&self, _address: &str) {}
+}
+
+impl<F> Dial for F
+where
+    F: Fn(&str) -> Result<Channel, DialError> + Send + Sync + 'static,
+{
+    fn channel(&self, address: &str) -> Result<Channel, DialError> {
+        self(address)
+    }
 }
 
 /// Refuses every connection. For a group of one.

@@ -1,0 +1,204 @@
+//! Keeps one connection for each address, and replaces it when its calls get no answer from their addressee.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use aureole_api::leader::{COORDINATORS_MAX, Redirect};
+use futures::future::BoxFuture;
+use tokio::runtime::Handle;
+use tokio::time::Instant;
+use tonic::body::Body;
+use tonic::codegen::http::{HeaderMap, Request, Response};
+use tonic::{Code, Status};
+use tower::{BoxError, Service, ServiceExt as _};
+
+use crate::addressee;
+use crate::dial::{Dial, DialError};
+
+/// A connection is replaced when a call fails and no call has been answered for this long. After a partition, the
+/// old one would wait a minute or more for the kernel's retransmission. A new one needs three round trips.
+const SILENCE_MAX: Duration = Duration::from_millis(1500);
+
+/// The connections of one purpose, such as Raft's messages or blobs. Cheap to clone; all clones share them.
+#[derive(Clone)]
+pub struct Channels {
+    dial: Arc<dyn Dial>,
+    /// A connection works only while the runtime that created it has time for it.
+    runtime: Handle,
+    open: Arc<Mutex<BTreeMap<String, Arc<Connection>>>>,
+}
+
+struct Connection {
+    channel: tonic::transport::Channel,
+    /// When the first call since the last answer began.
+    waiting_since: Mutex<Option<Instant>>,
+}
+
+/// What a gRPC client calls. Each call takes the cache's current connection, so a client may be kept for ever.
+#[derive(Clone, Debug)]
+pub struct Channel {
+    channels: Channels,
+    address: Arc<str>,
+    member: Option<u64>,
+}
+
+/// A call that waits for its answer. Callers have timeouts of their own, so silence shows as a dropped call.
+struct Call {
+    channel: Channel,
+    connection: Arc<Connection>,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+// === impl Channels ===
+
+impl Channels {
+    /// Creates a cache whose connections run on the current runtime.
+    pub fn new(dial: Arc<dyn Dial>) -> Self {
+        Self {
+            dial,
+            runtime: Handle::current(),
+            open: Arc::default(),
+        }
+    }
+
+    /// A channel to whichever coordinator has this address.
+    ///
+    /// # Errors
+    /// The address is unusable.
+    pub fn to(&self, address: &str) -> Result<Channel, DialError> {
+        self.connection(address)?;
+        Ok(Channel {
+            channels: self.clone(),
+            address: address.into(),
+            member: None,
+        })
+    }
+
+    /// A channel to one member. Any other member at this address refuses its calls.
+    ///
+    /// # Errors
+    /// The address is unusable.
+    pub fn to_member(&self, member: u64, address: &str) -> Result<Channel, DialError> {
+        Ok(Channel {
+            member: Some(member),
+            ..self.to(address)?
+        })
+    }
+
+    /// An empty cache for calls that must not share a connection with these.
+    #[must_use]
+    pub fn separate(&self) -> Self {
+        Self {
+            open: Arc::default(),
+            ..self.clone()
+        }
+    }
+
+    /// Has the next call to an address make a new connection. Behind a load balancer, that reaches another member.
+    pub fn hang_up(&self, address: &str) {
+        lock(&self.open).remove(address);
+    }
+
+    /// Waits until the host's IP address is known.
+    pub async fn resolve(&self, address: &str) {
+        self.dial.resolve(address).await;
+    }
+
+    fn connection(&self, address: &str) -> Result<Arc<Connection>, DialError> {
+        let mut open = lock(&self.open);
+        if let Some(connection) = open.get(address) {
+            return Ok(Arc::clone(connection));
+        }
+        let _entered = self.runtime.enter();
+        let connection = Arc::new(Connection {
+            channel: self.dial.channel(address)?,
+            waiting_since: Mutex::default(),
+        });
+        // Drop the connections to former members. Current members are reconnected on demand.
+        if open.len() >= 2 * COORDINATORS_MAX {
+            open.clear();
+        }
+        open.insert(address.to_owned(), Arc::clone(&connection));
+        Ok(connection)
+    }
+}
+
+impl fmt::Debug for Channels {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Channels").finish_non_exhaustive()
+    }
+}
+
+// === impl Channel ===
+
+impl Channel {
+    /// Whether a refusal shows that the connection leads to another member than the address stands for now.
+    fn is_misdirected(&self, headers: &HeaderMap) -> bool {
+        Status::from_header_map(headers).is_some_and(|status| match self.member {
+            // Raft's service of earlier releases refuses with the same code.
+            Some(_) => status.code() == Code::FailedPrecondition,
+            // A follower says that the leader is at the very address that was called.
+            None => Redirect::of(&status)
+                .is_some_and(|redirect| redirect.leader.as_deref() == Some(&*self.address)),
+        })
+    }
+}
+
+impl Service<Request<Body>> for Channel {
+    type Response = Response<Body>;
+    type Error = BoxError;
+    type Future = BoxFuture<'static, Result<Self::Response, BoxError>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), BoxError>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, mut request: Request<Body>) -> Self::Future {
+        if let Some(member) = self.member {
+            let headers = request.headers_mut();
+            headers.insert(addressee::HEADER, member.into());
+        }
+        let channel = self.clone();
+        Box::pin(async move {
+            let connection = channel.channels.connection(&channel.address)?;
+            lock(&connection.waiting_since).get_or_insert_with(Instant::now);
+            let call = Call {
+                channel,
+                connection,
+            };
+            let response = call.connection.channel.clone().oneshot(request).await?;
+            if !call.channel.is_misdirected(response.headers()) {
+                *lock(&call.connection.waiting_since) = None;
+            }
+            Ok(response)
+        })
+    }
+}
+
+// === impl Call ===
+
+impl Drop for Call {
+    fn drop(&mut self) {
+        let waiting_since = *lock(&self.connection.waiting_since);
+        if waiting_since.is_none_or(|since| since.elapsed() < SILENCE_MAX) {
+            return;
+        }
+        let (mut open, address) = (lock(&self.channel.channels.open), &*self.channel.address);
+        // Another call may have replaced it already. Calls that still use it keep it open until they end.
+        if open
+            .get(address)
+            .is_some_and(|current| Arc::ptr_eq(current, &self.connection))
+        {
+            open.remove(address);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;
