@@ -1,4 +1,4 @@
-//! The README's commands for a cluster, as a new operator runs them. Each machine is a network namespace.
+//! A new operator runs the README's command for a cluster, and follows its page. Each machine is a network namespace.
 #![cfg(target_os = "linux")]
 
 use std::fs::File;
@@ -18,11 +18,14 @@ impl Drop for Running {
     }
 }
 
-/// The code in backticks that has these words.
-fn shown(words: &str) -> anyhow::Result<&'static str> {
-    let mut spans = include_str!("../../../README.md").split('`');
+const README: &str = include_str!("../../../README.md");
+const PAGE: &str = include_str!("../../../docs/operating/processes.md");
+
+/// The first code in backticks that has these words.
+fn shown(page: &'static str, words: &str) -> anyhow::Result<&'static str> {
+    let mut spans = page.split('`');
     let code = spans.find(|span| span.contains(words));
-    let code = code.with_context(|| format!("the README does not show `{words}`"))?;
+    let code = code.with_context(|| format!("the page does not show `{words}`"))?;
     Ok(code.trim_start_matches("sh\n").trim())
 }
 
@@ -34,7 +37,8 @@ async fn the_readmes_cluster_makes_a_proof_and_gives_tokens_to_workers() -> anyh
         let words = line.trim_start_matches("aureole ").split(' ');
         cli::aureole(Some(&url), folder.path(), words)
     };
-    let mut init = shown("cluster init --dir")?.to_owned();
+    let mut init = shown(README, "cluster init --dir")?.to_owned();
+    ensure!(init == shown(PAGE, "cluster init --dir")?, "{init}");
     for (host, name) in (1..).zip(["a:", "b:", "c:"]) {
         init = init.replace(name, &format!("{}:", net.address(host)));
     }
@@ -42,7 +46,7 @@ async fn the_readmes_cluster_makes_a_proof_and_gives_tokens_to_workers() -> anyh
 
     let names = "coordinator-1 coordinator-2 coordinator-3 worker-1 worker-2";
     // With `exec`, the node is the process that the test kills.
-    let start = shown("aureole serve")?.replace("aureole serve", "exec \"$0\" serve");
+    let start = shown(PAGE, "aureole serve")?.replace("aureole serve", "exec \"$0\" serve");
     let mut processes = Vec::new();
     for (host, name) in (1..).zip(names.split(' ')) {
         let (original, own) = (
@@ -85,7 +89,10 @@ async fn the_readmes_cluster_makes_a_proof_and_gives_tokens_to_workers() -> anyh
     }
     run("verify proof")?.text()?;
 
-    let token = run(shown("cluster token new --dir")?)?.text()?;
+    let (new_token, _) = shown(PAGE, "cluster token new --dir")?
+        .split_once(" > ")
+        .context("the page writes the token into a file")?;
+    let token = run(new_token)?.text()?;
     ensure!(
         token.starts_with("aureole-join-1.") && token.lines().count() == 1,
         "{token}"
