@@ -43,7 +43,11 @@ const GLOBAL: &str = "Global options";
     name = "aureole",
     version,
     arg_required_else_help = true,
-    max_term_width = 100
+    max_term_width = 100,
+    after_help = "Examples:
+  aureole dev                      # start a node
+  aureole prove range --example    # get a proof from it
+  aureole plugin new circles       # begin a circuit of your own"
 )]
 pub(crate) struct Arguments {
     /// Output format: text for people, or JSON for programs

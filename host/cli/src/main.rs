@@ -31,7 +31,7 @@ fn main() -> ExitCode {
         arguments::help::command()
             .try_get_matches()
             .err()
-            .unwrap_or(error)
+            .map_or(error, arguments::help::with_tip)
             .exit()
     });
     // Before anything else: the first multiplication in a field would be the end.

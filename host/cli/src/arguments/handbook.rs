@@ -110,10 +110,22 @@ fn every_span_of_time_that_the_help_names_is_read() {
 }
 
 #[test]
+fn a_newcomers_guesses_lead_to_the_right_commands() {
+    assert!(Arguments::try_parse_from(words("aureole plugin audit circles")).is_ok());
+    for guess in ["aureole init", "aureole new", "aureole plugin init"] {
+        let error = Arguments::try_parse_from(words(guess)).err().unwrap();
+        let told = super::help::with_tip(error).to_string();
+        assert!(told.contains("'plugin new', 'cluster init'"), "{told}");
+    }
+}
+
+#[test]
 fn the_examples_of_the_main_commands_parse() {
     let all = Arguments::command();
-    for name in ["dev", "plugin", "circuit", "prove", "verify", "task"] {
-        let examples = all.find_subcommand(name).unwrap().get_after_help().unwrap();
+    let main = ["dev", "plugin", "circuit", "prove", "verify", "task"];
+    let main = main.map(|name| all.find_subcommand(name).unwrap());
+    for command in main.into_iter().chain([&all]) {
+        let examples = command.get_after_help().unwrap();
         for example in examples.to_string().lines().skip(1) {
             assert!(
                 Arguments::try_parse_from(words(example)).is_ok(),

@@ -1,5 +1,6 @@
 //! The first screen of `--help`, which lists the commands in groups. clap has groups only for options.
 
+use clap::error::{ContextKind, ContextValue};
 use clap::{Command, CommandFactory as _};
 
 use super::Arguments;
@@ -51,4 +52,15 @@ pub(crate) fn command() -> Command {
         String::from_iter(groups)
     );
     all.help_template(template)
+}
+
+/// Gives the unknown commands `init` and `new` a useful tip. clap compares spellings, and would suggest `midnight`.
+pub(crate) fn with_tip(mut error: clap::Error) -> clap::Error {
+    let unknown = error.get(ContextKind::InvalidSubcommand);
+    if matches!(unknown, Some(ContextValue::String(name)) if name == "init" || name == "new") {
+        let meant = ["plugin new", "cluster init"].map(String::from);
+        let meant = ContextValue::Strings(meant.into());
+        error.insert(ContextKind::SuggestedSubcommand, meant);
+    }
+    error
 }

@@ -20,6 +20,8 @@ pub(crate) enum Plugin {
     Prove(prove::Prove),
     Inspect(inspect::Inspect),
     Layout(layout::Layout),
+    // Its file is `audit.toml`, so authors try that name too.
+    #[command(alias = "audit")]
     Fuzz(fuzz::Fuzz),
     Publish(publish::Publish),
     Sign(sign::Sign),
