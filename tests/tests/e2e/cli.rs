@@ -323,6 +323,30 @@ fn a_bundled_plugin_proves_locally_by_its_name() -> anyhow::Result<()> {
 }
 
 #[test]
+fn a_configuration_is_checked_without_starting_a_node() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let check = |text: &str| {
+        fs::write(folder.path().join("node.toml"), text)?;
+        alone(folder.path(), "serve --check --config node.toml")
+    };
+    let said = check("[worker]\nslots = 2")?.text()?;
+    assert_eq!(said.trim(), "the configuration is valid");
+    assert!(!folder.path().join(".aureole").exists());
+    for (text, named) in [
+        ("[worker]\nslot = 2", "`slot`"),
+        ("[worker]\nslots = 65", "0 to 64"),
+        ("[log]\nfilter = 'a=b=c'", "filter"),
+    ] {
+        let refused = check(text)?;
+        assert!(
+            refused.code == Some(1) && refused.stderr.contains(named),
+            "{refused:?}"
+        );
+    }
+    Ok(())
+}
+
+#[test]
 fn help_says_what_each_command_is_for() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let help = alone(folder.path(), "--help")?.text()?;

@@ -26,6 +26,10 @@ pub(crate) struct Serve {
     /// File with the token, from `aureole cluster token new`
     #[arg(long, value_name = "FILE", requires = "join")]
     pub(crate) token_file: Option<PathBuf>,
+    /// Only check the keys and values of the configuration, and exit. Files and servers that it
+    /// names are not tried
+    #[arg(long)]
+    pub(crate) check: bool,
     #[command(flatten)]
     pub(crate) settings: Settings,
 }

@@ -22,6 +22,14 @@ use crate::print;
 pub(crate) async fn run(context: &Context, options: Serve) -> anyhow::Result<ExitCode> {
     let config = configure(options.settings, &options.role, options.join.as_deref())?;
     let told = telemetry::install(&config)?;
+    // The line above has checked the log's filter too.
+    if options.check {
+        close(told).await?;
+        print::result(context.output, &json!({"valid": true}), |_| {
+            print::line("the configuration is valid");
+        })?;
+        return Ok(ExitCode::SUCCESS);
+    }
     // A collector reads both output streams of a container, so a JSON log must have no plain lines.
     let logs_json = config.log.format == NodeLogFormat::Json;
     let roles: Vec<_> = config.roles.iter().map(|role| role.name()).collect();
