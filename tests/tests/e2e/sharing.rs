@@ -1,4 +1,4 @@
-//! What ordinary members of other tenants can still do after each change. The table is that of `docs/api.md`.
+//! What ordinary members of other tenants can still do after each change. The table is that of `docs/sharing.md`.
 
 use anyhow::{Context as _, bail, ensure};
 use aureole_client::rest::Role;
@@ -6,7 +6,7 @@ use aureole_handmade::{Constant, multiply};
 use aureole_tests::{KEY, Node, PATIENCE, cli, client_of, http, key_of};
 use serde_json::{Value, json};
 
-const MANUAL: &str = include_str!("../../../docs/api.md");
+const MANUAL: &str = include_str!("../../../docs/sharing.md");
 
 fn component(version: &str) -> Vec<u8> {
     let mut plugin = Constant::new("product", multiply().0, multiply().1);
