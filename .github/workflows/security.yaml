@@ -27,10 +27,10 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - name: Crates with advisories
+      - name: Crates with advisories, in every lock file
         run: |
           cargo install --locked --version 0.22.2 cargo-audit
-          cargo audit
+          git ls-files '*Cargo.lock' | xargs --verbose --max-args 1 cargo audit --file
 
   dependencies:
     name: Dependencies, secrets and misconfiguration
