@@ -21,22 +21,25 @@ COPY target/release/aureole /aureole
 FROM ${BINARY} AS binary
 
 FROM debian:bookworm-slim AS platform
-# Public CA certificates, to verify PostgreSQL, Redis and webhook receivers.
+# Public CA certificates, to verify PostgreSQL, Redis and webhook receivers. And tini, for the entry point.
 # hadolint ignore=DL3008
-RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/*
-# The only folder it writes to; a volume mounted here takes over its owner.
+RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates tini && rm -rf /var/lib/apt/lists/*
+# The only folder it writes to; a volume mounted here takes over its owner. OpenShift and `docker run --user`
+# start the image as any user in group 0.
 RUN useradd --no-log-init --no-create-home --uid 10001 --home-dir /var/lib/aureole --shell /usr/sbin/nologin aureole \
-    && install -d -o aureole -g aureole -m 0750 /var/lib/aureole
+    && install -d -o aureole -g root -m 0770 /var/lib/aureole
 COPY --from=binary /aureole /usr/local/bin/aureole
 COPY deployments/containers/LICENSES /usr/share/doc/aureole/LICENSES
 USER 10001:10001
 WORKDIR /var/lib/aureole
-ENV AUREOLE_DATA_DIR=/var/lib/aureole
+# A user that /etc/passwd lacks would get `/` as its home, where commands cannot keep their cache.
+ENV AUREOLE_DATA_DIR=/var/lib/aureole HOME=/var/lib/aureole
 # REST, where the process has the gateway role; and what the processes say to each other.
 EXPOSE 8080 7400
 # SIGTERM drains: running proofs are finished or handed back within worker.drain_ms.
 STOPSIGNAL SIGTERM
-ENTRYPOINT ["/usr/local/bin/aureole"]
+# tini reaps the orphans of probes and `exec`, and passes signals on. With -s it need not be process 1.
+ENTRYPOINT ["/usr/bin/tini", "-s", "--", "/usr/local/bin/aureole"]
 CMD ["serve", "--config", "/var/lib/aureole/node.toml"]
 
 FROM platform AS midnight

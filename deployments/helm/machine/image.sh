@@ -28,7 +28,7 @@ case $1 in
         name=docker.io/library/aureole:$2 user=10001 entrypoint='["aureole"]'
         add "$3" /usr/local/bin/aureole
         install -D -m 644 {,"$root"}/etc/ssl/certs/ca-certificates.crt
-        install -d -o "$user" -g "$user" -m 750 "$root/var/lib/aureole"
+        install -d -o "$user" -g 0 -m 770 "$root/var/lib/aureole"
         ;;
     postgres)
         version=$(find /usr/lib/postgresql -mindepth 1 -maxdepth 1 -printf '%f\n' | sort -n | tail -n 1)
