@@ -79,6 +79,7 @@ compose() {
     check "compose/compose.yaml: config" "${command[@]}" -f compose/compose.yaml --profile '*' config --quiet
     check "compose/apply.yaml: config" env AUREOLE_APPLY_DIR="$work" "${command[@]}" -f compose/compose.yaml \
         -f compose/apply.yaml -f compose/apply-ceremonies.yaml config --quiet
+    check "compose/outbound.yaml: config" "${command[@]}" -f compose/compose.yaml -f compose/outbound.yaml config --quiet
     command+=(-f compose/compose.yaml -f compose/object-store.yaml)
     check "compose/object-store.yaml: names a missing variable" \
         sh -c 'AUREOLE_S3_URL="" "$@" config 2>&1 | grep "required variable AUREOLE_S3_"' - "${command[@]}"
@@ -87,7 +88,8 @@ compose() {
     check "compose/object-store.yaml: only coordinators reach the store" \
         reach_store "coordinator-1 coordinator-2 coordinator-3" "${command[@]}"
     check "compose/object-store-direct.yaml: workers reach it too" \
-        reach_store "coordinator-1 coordinator-2 coordinator-3 worker-1 worker-2" "${command[@]}" -f compose/object-store-direct.yaml
+        reach_store "coordinator-1 coordinator-2 coordinator-3 worker worker-1 worker-2" "${command[@]}" \
+        -f compose/object-store-direct.yaml
 }
 
 # reach_store SERVICES COMPOSE...: exactly these are on the networks `internal` and `store`, and only init gets the key.
@@ -337,7 +339,7 @@ compose_init() {
 has_store() {
     python3 -c 'import pathlib, sys, tomllib
 files = sorted(pathlib.Path(sys.argv[1]).glob("*/node.toml"))
-assert len(files) == 7, files
+assert len(files) == 8, files
 for file in files:
     url = tomllib.loads(file.read_text()).get("depot", {}).get("s3", {}).get("url")
     expected = (sys.argv[2], True) if file.parent.name.startswith("coordinator") else (None, False)

@@ -1,4 +1,4 @@
-# A whole cluster on one machine: three coordinators, two gateways, two workers, PostgreSQL for history,
+# A whole cluster on one machine: three coordinators, two gateways, two or more workers, PostgreSQL for history,
 # Redis for shared rate limits. The profile `watch` adds Prometheus and Grafana for metrics, and a
 # collector and Jaeger for traces. The profile `logs` also adds Loki for logs.
 #
@@ -27,7 +27,7 @@ x-process: &process
     AUREOLE_DATA_DIR: /var/lib/aureole
     # For Prometheus, on the internal network.
     AUREOLE_METRICS_LISTEN: 0.0.0.0:9464
-    AUREOLE_TRACES_ENDPOINT: http://collector:4317
+    AUREOLE_TRACES_ENDPOINT: ${AUREOLE_TRACES_ENDPOINT:-http://collector:4317}
   command: [serve]
   logging: *logging
   networks: [internal]
@@ -89,6 +89,7 @@ services:
       - gateway-2:/cluster/gateway-2
       - worker-1:/cluster/worker-1
       - worker-2:/cluster/worker-2
+      - worker:/cluster/worker
       - admin:/cluster/admin
       - archive-secret:/cluster/services/archive
       - cache-secret:/cluster/services/cache
@@ -111,9 +112,9 @@ services:
     depends_on: *founded
     environment:
       <<: *environment
-      AUREOLE_HTTP_VERIFY: "true"
+      AUREOLE_HTTP_VERIFY: ${AUREOLE_HTTP_VERIFY:-true}
     # The verifiers size their caches by this limit.
-    mem_limit: 2g
+    mem_limit: ${AUREOLE_GATEWAY_MEMORY:-2g}
     networks: [internal, public]
     ports: ["${AUREOLE_LISTEN:-127.0.0.1:8080}:8080"]
     volumes: ["gateway-1:/var/lib/aureole"]
@@ -122,13 +123,30 @@ services:
     ports: ["${AUREOLE_LISTEN_2:-127.0.0.1:8081}:8080"]
     volumes: ["gateway-2:/var/lib/aureole"]
 
-  worker-1: &worker
-    <<: [*process, *proves]
-    depends_on: *founded
+  # Each of these two has one name and one volume. `container_name` makes compose refuse to scale them.
+  worker-1:
+    <<: &worker
+      <<: [*process, *proves]
+      depends_on: *founded
+      # Without a limit, each worker would offer most of the machine's memory.
+      mem_limit: ${AUREOLE_WORKER_MEMORY:-4g}
+    container_name: ${COMPOSE_PROJECT_NAME}-worker-1-1
     volumes: ["worker-1:/var/lib/aureole"]
   worker-2:
     <<: *worker
+    container_name: ${COMPOSE_PROJECT_NAME}-worker-2-1
     volumes: ["worker-2:/var/lib/aureole"]
+  # `up --scale worker=N` adds N workers. They share a configuration and a certificate, and each chooses a name.
+  worker:
+    <<: *worker
+    # With `deploy.replicas`, `up --wait` fails after it has removed the last of several workers.
+    scale: ${AUREOLE_MORE_WORKERS:-0}
+    environment:
+      <<: *environment
+      AUREOLE_CONFIG: /etc/aureole/node.toml
+    # Its caches go with its container. Compose would leave an anonymous volume behind, with gigabytes of keys.
+    read_only: false
+    volumes: ["worker:/etc/aureole:ro"]
 
   # The archive of finished tasks. The cluster keeps working while it is down.
   postgres:
@@ -327,6 +345,7 @@ volumes:
   gateway-2: {}
   worker-1: {}
   worker-2: {}
+  worker: {}
   postgres: {}
   archive-secret: {}
   cache-secret: {}

@@ -3,13 +3,15 @@
 # process's certificate, configuration and passwords into that process's volume. The processes log JSON.
 # Runs as root, and makes each process's user the owner of its volume.
 #
-#   docker compose run --rm init                      `up` runs this first
-#   docker compose run --rm init renew PROCESS...     renews certificates, such as of gateway-1, worker-1 or admin
-#   docker compose run --rm init refill PROCESS       fills the empty volume of a process that lost its data
-#   docker compose run --rm init first-key            replaces the administrator's first key on all nodes
+#   docker compose run --rm init                       `up` runs this first
+#   docker compose run --rm init set WHO KEY=VALUE...  changes keys of node.toml, such as log.filter=debug
+#   docker compose run --rm init unset WHO KEY...      removes keys or tables, so that their defaults hold
+#   docker compose run --rm init renew PROCESS...      renews certificates, such as of gateway-1, worker-1 or admin
+#   docker compose run --rm init refill PROCESS        fills the empty volume of a process that lost its data
+#   docker compose run --rm init first-key             replaces the administrator's first key on all nodes
 #
-# The last three take effect when the processes restart. With object-store.yaml, the first also updates the
-# coordinators' settings of the store.
+# WHO is a list of roles or processes, such as coordinator,worker or gateway-2. Changes take effect when the processes
+# restart. With object-store.yaml, the first command also updates the coordinators' settings of the store.
 set -eu
 
 dir=/cluster
@@ -22,12 +24,28 @@ refuse() { echo "$1" >&2; exit 1; }
 # fresh FILE: writes a random password that only the file's owner can read.
 fresh() { (umask 077 && head -c 32 /dev/urandom | od -An -tx1 | tr -d ' \n' > "$1"); }
 
-# told FILE TABLE LINE...: writes lines into a table that the file has already.
-told() {
-    file=$1 table=$2
-    shift 2
-    grep -qxF "[$table]" "$file" || refuse "$file has no [$table]"
-    for line in "$@"; do sed -i "/^\\[$table\\]\$/a $line" "$file"; done
+# put FILE KEY [VALUE]: removes a dotted key or table from a node.toml, and adds it again if there is a value.
+# It expects the form that `aureole cluster init` writes: tables with headers, and each value on one line.
+put() {
+    KEY=$2 VALUE=${3:-} awk '
+        function add() { if (ENVIRON["VALUE"] != "" && !added++) print name " = " ENVIRON["VALUE"] }
+        BEGIN {
+            key = name = parent = ENVIRON["KEY"]
+            sub(/.*\./, "", name)
+            sub(/\.?[^.]*$/, "", parent)
+            if (parent == "") add()
+        }
+        /^\[/ {
+            table = substr($0, 2, length($0) - 2)
+            gone = index(table ".", key ".") == 1
+            if (!gone) print
+            if (table == parent) add()
+            next
+        }
+        !gone && !(table == parent && $1 == name)
+        END { if (!added && ENVIRON["VALUE"] != "") { print "[" parent "]"; add() } }' "$1" > "$1.new"
+    chown 10001:10001 "$1.new"
+    mv "$1.new" "$1"
 }
 
 # owned PROCESS...: gives the volumes to the user of the processes.
@@ -37,7 +55,7 @@ owned() { for process in "$@"; do chown -R 10001:10001 "$dir/$process"; done; }
 role() {
     case $1 in
         coordinator-[123] | gateway-[12] | worker-[12]) echo "${1%-*}" ;;
-        admin) echo admin ;;
+        admin | worker) echo "$1" ;;
         *) refuse "this cluster has no process '$1'" ;;
     esac
 }
@@ -59,15 +77,88 @@ refill() {
     for sibling in "$role-1" "$role-2"; do
         [ "$sibling" = "$1" ] || break
     done
-    for file in node.toml secret log.key admin.hash archive.password cache.password s3.secret; do
-        [ ! -e "$dir/$sibling/$file" ] || cp "$dir/$sibling/$file" "$dir/$1/$file"
+    # Settings may name files with certificates.
+    for file in node.toml secret log.key admin.hash archive.password cache.password s3.secret "$dir/$sibling"/*.pem; do
+        [ ! -e "$dir/$sibling/${file##*/}" ] || cp "$dir/$sibling/${file##*/}" "$dir/$1"
     done
-    sed -i "s|^data_dir = .*|data_dir = \"$dir/$1\"|" "$dir/$1/node.toml"
+    file=$dir/$1/node.toml
+    put "$file" data_dir "\"$dir/$1\""
     case $role in
-        coordinator) sed -i -e "s/^id = .*/id = ${1#*-}/" -e 's/^founding = .*/founding = "join"/' "$dir/$1/node.toml" ;;
-        worker) sed -i "s/^name = .*/name = \"$1\"/" "$dir/$1/node.toml" ;;
+        coordinator) put "$file" cluster.id "${1#*-}"; put "$file" cluster.founding '"join"' ;;
+        worker) put "$file" worker.name "\"$1\"" ;;
     esac
     certificate "$1"
+}
+
+# Fills the volume that the containers of the service `worker` share. A cluster of an earlier release lacks it.
+more_workers() {
+    for model in "$dir"/worker-[12]/node.toml; do
+        if [ -e "$dir/worker/node.toml" ] || [ ! -e "$model" ]; then continue; fi
+        certificate worker
+        cp "$model" "$dir/worker/draft"
+        # Each container then chooses a name of its own.
+        put "$dir/worker/draft" worker.name
+        put "$dir/worker/draft" tls.dir '"/etc/aureole/tls"'
+        mv "$dir/worker/draft" "$dir/worker/node.toml"
+    done
+}
+
+# change FILE set|unset ARGUMENT: applies one KEY=VALUE or KEY.
+change() {
+    key=${3%%=*} value=
+    case $key in
+        '' | *[!A-Za-z0-9_.-]*) refuse "'$key' is not a key: write it as in webhooks.enabled, without spaces" ;;
+        data_dir | metrics.listen) refuse "compose.yaml sets $key, and its volumes or health checks depend on it" ;;
+        http.verify) refuse "compose.yaml sets $key: change AUREOLE_HTTP_VERIFY in .env" ;;
+        traces.endpoint) refuse "compose.yaml sets $key: change AUREOLE_TRACES_ENDPOINT in .env" ;;
+    esac
+    case $2:$3 in
+        *[[:cntrl:]]*) refuse "the value of $key has a line break or another control character: write it on one line" ;;
+        set:"$key="?*) value=${3#*=} ;;
+        set:*) refuse "$key has no value: write $key=VALUE, or use unset" ;;
+        unset:*=*) refuse "unset takes no value: write $key alone" ;;
+    esac
+    # A shell removes quotes, so text may come without them.
+    if printf '%s' "$value" | grep -Eqv '^([[{"'"'"']|(true|false|-?[0-9_]+)$)'; then
+        value=\"$(printf '%s' "$value" | sed 's/["\]/\\&/g')\"
+    fi
+    put "$1" "$key" "$value"
+}
+
+# settings set|unset WHO ARGUMENT...: changes no process's file unless the program accepts all of them.
+settings() {
+    [ $# -gt 2 ] || refuse "name the processes and the keys, as in: init set coordinator,worker limits.hang_ms=60000"
+    verb=$1 processes=
+    for who in $(echo "$2" | tr , ' '); do
+        case $who in
+            coordinator) processes="$processes coordinator-1 coordinator-2 coordinator-3" ;;
+            gateway) processes="$processes gateway-1 gateway-2" ;;
+            worker) processes="$processes worker-1 worker-2 worker" ;;
+            coordinator-[123] | gateway-[12] | worker-[12]) processes="$processes $who" ;;
+            *) refuse "'$who' is unknown: name coordinator, gateway, worker, or one process such as gateway-2" ;;
+        esac
+    done
+    [ -n "$processes" ] || refuse "name coordinator, gateway, worker, or one process such as gateway-2"
+    shift 2
+    trap 'rm -f "$dir"/*/draft' EXIT
+    for process in $processes; do
+        file=$dir/$process/node.toml draft=$dir/$process/draft
+        [ -e "$file" ] || refuse "the volume of $process is empty: run 'init refill $process' first"
+        cp "$file" "$draft"
+        for argument in "$@"; do change "$draft" "$verb" "$argument"; done
+        aureole serve --check --config "$draft" > /dev/null || refuse "$process would not start, so nothing was changed"
+    done
+    for process in $processes; do
+        file=$dir/$process/node.toml draft=$dir/$process/draft
+        # The list may name a process twice.
+        [ -e "$draft" ] || continue
+        if cmp -s "$draft" "$file"; then
+            echo "$process: no change"
+        else
+            sync "$draft" && mv "$draft" "$file"
+            echo "$process: changed; restart it"
+        fi
+    done
 }
 
 # The key for the administrator, its hash for every process with the gateway role.
@@ -77,9 +168,9 @@ first_key() {
     (umask 077 && printf '%s' "$made" | sed 's/.*"key":"\([^"]*\)".*/\1/' | tr -d '\n' > "$dir/admin/admin.key")
     for place in admin gateway-1 gateway-2; do printf '%s' "$hash" > "$dir/$place/admin.hash"; done
     for number in 1 2 3; do
-        sed -i "s|^bootstrap_key = .*|bootstrap_key = \"$hash\"|" "$dir/coordinator-$number/node.toml"
+        put "$dir/coordinator-$number/node.toml" access.bootstrap_key "\"$hash\""
     done
-    owned admin gateway-1 gateway-2 coordinator-1 coordinator-2 coordinator-3
+    owned admin gateway-1 gateway-2
     echo "restart the coordinators and gateways one at a time: each accepts the new key after its restart"
 }
 
@@ -96,7 +187,7 @@ object_store() {
         # `refill` fills an empty volume.
         [ -e "$coordinator/node.toml" ] || continue
         (umask 077 && cat /run/secrets/s3 > "$coordinator/s3.secret")
-        sed -i '/^\[depot\.s3\]$/,/^\[/{/^\[depot\.s3\]$/d;/^\[/!d}' "$coordinator/node.toml"
+        put "$coordinator/node.toml" depot.s3
         {
             printf '[depot.s3]\nurl = "%s"\n' "$AUREOLE_S3_URL"
             printf 'access_key_id = "%s"\nsecret_key_file = "%s"\n' "$AUREOLE_S3_ACCESS_KEY_ID" "$home/s3.secret"
@@ -104,7 +195,7 @@ object_store() {
             [ -z "$AUREOLE_S3_REGION" ] || printf 'region = "%s"\n' "$AUREOLE_S3_REGION"
             [ -z "${AUREOLE_S3_DIRECT:-}" ] || echo 'direct = true'
         } >> "$coordinator/node.toml"
-        chown 10001:10001 "$coordinator/node.toml" "$coordinator/s3.secret"
+        chown 10001:10001 "$coordinator/s3.secret"
     done
 }
 
@@ -112,16 +203,19 @@ if [ $# -gt 0 ]; then
     [ -e "$dir/complete" ] || refuse "there is no cluster yet"
     verb=$1
     shift
+    more_workers
     case $verb in
+        set | unset) settings "$verb" "$@" ;;
         renew) for process in "$@"; do certificate "$process"; done ;;
         refill) refill "${1:?name the process to refill}" ;;
         first-key) first_key ;;
-        *) refuse "unknown command '$verb': use renew, refill or first-key" ;;
+        *) refuse "unknown command '$verb': use set, unset, renew, refill or first-key" ;;
     esac
     exit 0
 fi
 if [ -e "$dir/complete" ]; then
     echo "the cluster already exists"
+    more_workers
     object_store
     exit 0
 fi
@@ -161,13 +255,15 @@ for number in 1 2 3; do
     coordinator=$dir/coordinator-$number
     cp "$archive" "$coordinator/archive.password"
     cp "$cache" "$coordinator/cache.password"
-    told "$coordinator/node.toml" archive "url = \"postgres://aureole@postgres:5432/aureole?sslmode=disable\"" \
-        "password_file = \"$home/archive.password\""
-    told "$coordinator/node.toml" cache "url = \"redis://redis:6379\"" "password_file = \"$home/cache.password\""
+    put "$coordinator/node.toml" archive.url '"postgres://aureole@postgres:5432/aureole?sslmode=disable"'
+    put "$coordinator/node.toml" archive.password_file "\"$home/archive.password\""
+    put "$coordinator/node.toml" cache.url '"redis://redis:6379"'
+    put "$coordinator/node.toml" cache.password_file "\"$home/cache.password\""
 done
 for process in coordinator-1 coordinator-2 coordinator-3 worker-1 worker-2; do
-    sed -i 's/^format = "human"$/format = "json"/' "$dir/$process/node.toml"
+    put "$dir/$process/node.toml" log.format '"json"'
 done
+more_workers
 owned coordinator-1 coordinator-2 coordinator-3 gateway-1 gateway-2 worker-1 worker-2 admin
 chown -R 999:999 "$dir/services/archive" "$dir/services/cache"
 chown -R 472:0 "$dir/services/grafana"

@@ -6,3 +6,4 @@ services:
       AUREOLE_S3_DIRECT: "true"
   worker-1: {networks: [store]}
   worker-2: {networks: [store]}
+  worker: {networks: [store]}

@@ -14,3 +14,6 @@ scrape_configs:
           - gateway-2:9464
           - worker-1:9464
           - worker-2:9464
+    # The workers of `up --scale worker=N`.
+    dns_sd_configs:
+      - {names: [worker], type: A, port: 9464}

@@ -1,13 +1,15 @@
 #!/usr/bin/env bash
 # Smoke test of compose.yaml. Starts the cluster, proves, kills the leader, proves again, restarts the killed
-# coordinator, proves through the other gateway, and removes everything, volumes included.
+# coordinator, proves through the other gateway, and removes everything, volumes included. Before that, it runs the
+# image alone under a random user.
 #
-#   deployments/compose/try.sh [--backup] [--mend] [--figures] [--watch]
+#   deployments/compose/try.sh [--backup] [--mend] [--change] [--figures] [--watch]
 #
 #   --backup   also backs up all coordinators and PostgreSQL as the manual says, proves more, empties their
 #              volumes, restores the backup, and checks the tasks and a proof from before the backup
 #   --mend     runs the manual's commands to renew certificates, to replace the administrator's first key and
 #              to repair a coordinator that lost its volume
+#   --change   runs the manual's commands to change settings, to let webhooks out and to add workers
 #   --figures  also starts Prometheus of the profile watch, and checks its targets and alerts
 #   --watch    starts the whole profiles watch and logs, and also checks for the dashboards in Grafana, a trace
 #              in Jaeger and a log line in Loki; needs their images
@@ -18,11 +20,12 @@ set -euo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
 scripts=$(cd "$here/../scripts" && pwd)
-backup=no mend=no figures=no watch=no
+backup=no mend=no change=no figures=no watch=no
 for argument in "$@"; do
     case $argument in
         --backup) backup=yes ;;
         --mend) mend=yes ;;
+        --change) change=yes ;;
         --figures) figures=yes ;;
         --watch) figures=yes watch=yes ;;
         *) echo "unknown option '$argument'; see the comment at the top of $0" >&2; exit 2 ;;
@@ -41,7 +44,7 @@ else
     echo "docker compose is missing: install the compose plugin of docker" >&2
     exit 2
 fi
-project=aureole-try
+project=aureole-try image=${AUREOLE_IMAGE:-aureole}
 compose+=(--project-name "$project" --file "$here/compose.yaml")
 # The processes and what they lean on; what only looks at them needs more images, and nothing needs it.
 processes=(coordinator-1 coordinator-2 coordinator-3 gateway-1 gateway-2 worker-1 worker-2 postgres redis)
@@ -53,6 +56,7 @@ key=$work/key
 down() {
     # What a container wrote into the copy's folder is root's.
     [ ! -d "$work/backups" ] || tool -c 'find /backups -mindepth 1 -delete' || true
+    docker rm --force --volumes "$project-alone" "$project-receiver" > /dev/null 2>&1 || true
     "${compose[@]}" --progress quiet --profile admin --profile watch --profile logs down --volumes --timeout 40
     rm -rf "$work"
 }
@@ -79,10 +83,14 @@ tool() {
     local volumes=() each
     for each in "${coordinators[@]}"; do volumes+=(--volume "${project}_$each:/c/$each"); done
     docker run --rm --user 0:0 --network none --entrypoint bash "${volumes[@]}" --volume "$scripts:/scripts:ro" \
-        --volume "$work/backups:/backups" "${AUREOLE_IMAGE:-aureole}" "$@"
+        --volume "$work/backups:/backups" "$image" "$@"
 }
 
-ask() { curl --silent --fail --max-time 30 --header "@$work/header" "http://$AUREOLE_LISTEN/api/v1/$1"; }
+# ask PATH [CURL-ARGUMENT...]
+ask() {
+    (umask 077 && echo "authorization: Bearer $(cat "$key")" > "$work/header")
+    curl --silent --fail --max-time 30 --header "@$work/header" "${@:2}" "http://$AUREOLE_LISTEN/api/v1/$1"
+}
 
 # The tasks, when none is under way any more.
 tasks() {
@@ -97,7 +105,6 @@ tasks() {
 # copied: a copy, a loss of everything, and the way back.
 copied() {
     local task digest
-    (umask 077 && echo "authorization: Bearer $(cat "$key")" > "$work/header")
     mkdir "$work/backups"
     tasks > "$work/before"
     task=$(jq --raw-output '[.tasks[] | select(.kind == "prove" and .state == "done")][0].id' "$work/tasks")
@@ -151,9 +158,10 @@ listed() {
         <(jq --raw-output '.[].title' "$work/answer" | sort)
 }
 
+# collected COUNT
 collected() {
-    told "Prometheus collects all seven processes" answers \
-        '[.data.activeTargets[] | select(.labels.job == "aureole")] | length == 7 and all(.health == "up")' \
+    told "Prometheus collects all $1 processes" answers \
+        '[.data.activeTargets[] | select(.labels.job == "aureole")] | length == '"$1"' and all(.health == "up")' \
         "http://$AUREOLE_PROMETHEUS_LISTEN/api/v1/targets"
     told "Prometheus has the alerts" answers '[.data.groups[].rules[] | select(.health == "ok")] | length > 10' \
         "http://$AUREOLE_PROMETHEUS_LISTEN/api/v1/rules"
@@ -172,11 +180,11 @@ watched() {
         "http://$AUREOLE_GRAFANA_LISTEN/api/datasources/proxy/uid/loki/loki/api/v1/query_range"
 }
 
-# handbook BEGINNING: runs a block of the manual's commands on this cluster.
+# handbook BEGINNING [SED-ARGUMENT...]: runs a block of the manual's commands on this cluster.
 handbook() {
     {
         echo "compose() { $(printf '%q ' "${compose[@]}") --progress quiet \"\$@\"; }"
-        "$scripts/handbook.sh" "$1" -e "s/aureole_/${project}_/g"
+        "$scripts/handbook.sh" "$1" -e "s/aureole_/${project}_/g" "${@:2}"
     } > "$work/commands" && (cd "$work" && bash -euo pipefail commands)
 }
 
@@ -189,7 +197,8 @@ mended() {
     handbook 'compose run --rm init renew'
     [ "$(certificate)" != "$old" ] || { echo "FAIL the certificate was not renewed" >&2; exit 1; }
     echo "ok   gateways and workers work with new certificates"
-    handbook 'compose run --rm init first-key'
+    handbook 'compose run --rm init first-key' 2> "$work/noise" || { cat "$work/noise" >&2; exit 1; }
+    ! grep 'not permitted' "$work/noise" || { echo "FAIL first-key printed errors" >&2; exit 1; }
     ! cmp --silent "$work/admin.key" "$key" || { echo "FAIL the first key was not replaced" >&2; exit 1; }
     mv "$work/admin.key" "$key"
     try | tail -n 1
@@ -200,6 +209,86 @@ mended() {
     try
 }
 
+no_zombies() { docker exec "$project-alone" sh -c '! grep -s "^State:.Z" /proc/[0-9]*/status | grep .'; }
+
+# The image as OpenShift starts it: with any user of group 0, on a new volume.
+alone() {
+    docker run --detach --name "$project-alone" --user $((100000 + RANDOM)) --read-only --cap-drop ALL --network none \
+        --tmpfs /tmp --volume /var/lib/aureole "$image" dev --no-plugins > /dev/null
+    told "the image runs under a random user" docker exec "$project-alone" aureole health
+    # The inner process outlives its parent, and has ended when `cat` does.
+    docker exec "$project-alone" sh -c '(sleep 1 &) | cat'
+    told "it reaps orphans" no_zombies
+    docker stop --time 40 "$project-alone" > /dev/null
+    told "it stops cleanly" test "$(docker wait "$project-alone")" = 0
+}
+
+once() { "${compose[@]}" --progress quiet run --rm --no-TTY "$@"; }
+
+settings() { once --entrypoint sh init -c 'cat /cluster/*/node.toml'; }
+
+# refused WORDS ARGUMENT...: `init` must fail with these words.
+refused() {
+    if once init "${@:2}" > "$work/said" 2>&1 || ! grep --quiet --fixed-strings "$1" "$work/said"; then
+        echo "FAIL init ${*:2} was not refused with '$1'" >&2
+        cat "$work/said" >&2
+        exit 1
+    fi
+}
+
+# workers COUNT: whether so many are connected, each with seven eighths of the default limit of 4 GiB.
+workers() {
+    ask workers | jq --exit-status --argjson count "$1" \
+        '[.workers[] | select(.joined)] | length == $count and all(.memory_bytes == 3584 * 1024 * 1024)'
+}
+
+received() { docker logs "$project-receiver" | grep --quiet '^webhook-signature: '; }
+
+changed() {
+    local before port=${AUREOLE_RECEIVER_PORT:-18090} address
+    before=$(settings)
+    refused 'unknown field' set worker worker.slot=1
+    refused 'must be 0 to 64' set worker log.filter=debug worker.slots=65
+    refused 'gateway-1 would not start' set coordinator,gateway 'cluster.coordinators=[]'
+    refused 'has no value' set worker worker.slots
+    refused 'AUREOLE_HTTP_VERIFY' set gateway http.verify=false
+    refused "'workers' is unknown" set workers worker.slots=1
+    once init set coordinator limits.tenants.acme.proof_seconds=60 archive.keep=30d > /dev/null
+    [ "$(settings | grep --count --line-regexp -e 'proof_seconds = 60' -e 'keep = "30d"')" = 6 ]
+    once init unset coordinator limits.tenants.acme archive.keep > /dev/null
+    diff <(echo "$before") <(settings)
+    echo "ok   settings are set and unset, and wrong ones change nothing"
+
+    # The receiver listens on the machine's address in docker's bridge, which is outside the cluster's networks.
+    address=$(docker network inspect bridge --format '{{(index .IPAM.Config 0).Gateway}}')
+    # shellcheck disable=SC2016  # Perl's variables
+    docker run --detach --name "$project-receiver" --network host --entrypoint perl "$image" -MIO::Socket::INET -e '
+        $| = 1;
+        my $server = IO::Socket::INET->new(LocalAddr => shift, Listen => 8, ReuseAddr => 1) or die $@;
+        while (my $client = $server->accept) {
+            while (<$client>) { print; last if /^\r$/ }
+            print $client "HTTP/1.1 204 No Content\r\nconnection: close\r\n\r\n";
+            1 while <$client>;
+        }' "$address:$port" > /dev/null
+    compose+=(--file "$here/outbound.yaml")
+    handbook 'compose run --rm init set' \
+        -e "1s|\$| 'webhooks.allow=[\"$address/32\"]' webhooks.allow_http=true 'webhooks.ports=[$port]'|"
+    told "a webhook is made" ask webhooks --header 'content-type: application/json' \
+        --data "{\"url\": \"http://host.docker.internal:$port/\"}"
+    try | tail -n 1
+    told "its events reach a receiver outside the cluster" received
+
+    handbook 'compose up --detach --wait --scale'
+    told "five workers are connected, each with its limit of memory" workers 5
+    [ "$figures" = no ] || collected 10
+    "${compose[@]}" --progress quiet stop worker-1 worker-2
+    try | tail -n 1
+    echo "ok   the added workers prove"
+    "${compose[@]}" --progress quiet up --detach --wait
+    told "a plain 'up' removes them again" workers 2
+}
+
+alone
 if [ "$watch" = yes ]; then
     "${compose[@]}" --progress quiet --profile watch --profile logs up --detach --wait --wait-timeout 600 "${watchers[@]}"
 elif [ "$figures" = yes ]; then
@@ -222,7 +311,8 @@ done
 try "$AUREOLE_LISTEN_2"
 "${compose[@]}" --progress quiet run --rm --no-TTY admin status
 "${compose[@]}" ps --format 'table {{.Service}}\t{{.Status}}'
-[ "$figures" = no ] || collected
+[ "$figures" = no ] || collected 7
 [ "$watch" = no ] || watched
 [ "$backup" = no ] || copied
+[ "$change" = no ] || changed
 [ "$mend" = no ] || mended

@@ -99,14 +99,6 @@ pub(super) fn run(
         report.lacks(GROUP, "a cluster of containers", "something failed before");
         return Ok(());
     }
-    report.whole(
-        GROUP,
-        "it runs read-only, as an arbitrary user",
-        docker
-            .docker()
-            .args(["run", "--rm", "--read-only", "--cap-drop", "ALL"])
-            .args(["--network", "none", IMAGE, "--version"]),
-    );
     clusters(&docker, workspace, binary, &images, report);
     Ok(())
 }
@@ -131,8 +123,8 @@ fn clusters(
     report.whole(
         GROUP,
         "a cluster proves, loses the coordinator that leads, proves, gets it back, proves, is collected by \
-         Prometheus, put back from a copy after the loss of all, and mended by the handbook's words",
-        tried("compose/try.sh").args(["--figures", "--backup", "--mend"]),
+         Prometheus, put back from a copy after the loss of all, and changed and mended by the handbook's words",
+        tried("compose/try.sh").args(["--figures", "--backup", "--mend", "--change"]),
     );
     report.whole(
         GROUP,
