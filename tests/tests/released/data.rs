@@ -45,13 +45,34 @@ release!(of_9baaa238: a_node_opens, a_cluster_opens, digests_bundles_and_contrac
 release!(of_f00ce4e5: sealed_tasks_and_claims_open_and_midnight_gets_a_proof);
 release!(of_108a77f7: a_node_opens_and_its_file_of_apply_still_applies);
 release!(of_8a44db60: a_node_opens_and_a_tenant_gets_its_proof_back, a_vote_goes_on);
+release!(of_f8e5762a: a_node_opens_and_a_tenant_gets_its_proof_back, its_audit_file_still_accepts);
+
+async fn its_audit_file_still_accepts(release: &Path) -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    tokio::fs::copy(release.join("audit.toml"), folder.path().join("audit.toml")).await?;
+    fs::write(
+        folder.path().join("leaky.wasm"),
+        aureole_tests::fixture("leaky")?,
+    )?;
+    fs::write(folder.path().join("good.json"), r#"{"low": 10, "high": 5}"#)?;
+    let line = "plugin fuzz leaky.wasm --input good.json";
+    // A later search may find more, so the exit code may change.
+    let ran = cli::aureole(None, folder.path(), line.split(' '))?;
+    let said = ran.stdout + &ran.stderr;
+    ensure!(
+        said.contains("reason: The range check is left out on purpose."),
+        "{said}"
+    );
+    ensure!(!said.contains("rose from"), "{said}");
+    Ok(())
+}
 
 async fn a_vote_goes_on(release: &Path) -> anyhow::Result<()> {
     let kept = ReleasedData::open(&release.join("ballot.tar.xz")).await?;
     check_ballot(kept.path())
 }
 
-/// The release hid the circuit from that tenant when the plugin was retired.
+/// Release 0.1.2 hid the circuit from that tenant when the plugin was retired.
 async fn a_node_opens_and_a_tenant_gets_its_proof_back(release: &Path) -> anyhow::Result<()> {
     let kept = ReleasedData::open(&release.join("applied.tar.xz")).await?;
     let node = reapplied(&kept).await?;

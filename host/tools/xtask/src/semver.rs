@@ -13,7 +13,7 @@ use anyhow::{Context as _, ensure};
 use crate::shell;
 
 /// The newest release.
-const RELEASE: &str = "8a44db60";
+const RELEASE: &str = "f8e5762a";
 
 /// It must read the JSON of the toolchain in `rust-toolchain.toml`.
 const TOOL: &str = "cargo-semver-checks@0.51.0";
