@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::io;
 use std::sync::Arc;
 
 use aureole_store::{TileLog, TileLogError};
@@ -30,21 +31,34 @@ use crate::rng::seeded;
 use crate::runtime::{RaftRuntime, apart};
 use crate::snapshot::{SnapshotError, SnapshotFile};
 
+/// A full disk has a cure that loses nothing, so it must not get the advice for damage.
+fn cure(error: &(dyn std::error::Error + 'static)) -> &'static str {
+    let is_full = std::iter::successors(Some(error), |error| error.source())
+        .filter_map(|error| error.downcast_ref::<io::Error>())
+        .any(|error| {
+            matches!(
+                error.kind(),
+                io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded
+            )
+        });
+    match is_full {
+        true => "its disk is full: free some space or enlarge the volume, and keep this folder",
+        false => {
+            "if it is damaged and other members run: remove this member from the group, empty its \
+             folder and add it again"
+        }
+    }
+}
+
 /// Why a coordinator does not start.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum StartError {
     /// The log does not open, or is damaged.
-    #[error(
-        "the coordinator's log cannot be used (if it is damaged and other members run: remove \
-         this member from the group, empty its folder and add it again)"
-    )]
+    #[error("the coordinator's log cannot be used ({})", cure(.0))]
     Log(#[from] LogError),
     /// The snapshot does not load.
-    #[error(
-        "the coordinator's snapshot cannot be used (if it is damaged and other members run: \
-         remove this member from the group, empty its folder and add it again)"
-    )]
+    #[error("the coordinator's snapshot cannot be used ({})", cure(.0))]
     Snapshot(#[from] SnapshotError),
     /// The folder of the log of proofs cannot be used.
     #[error("the coordinator's log of proofs cannot be used")]
@@ -284,4 +298,20 @@ fn raft_config(config: &Config) -> Result<openraft::Config, StartError> {
     .map_err(|error| StartError::Config {
         reason: error.to_string(),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_start_on_a_full_disk_names_the_disk_and_does_not_advise_emptying_the_folder() {
+        let message = |kind: io::ErrorKind| {
+            let (path, source) = ("raft/log".into(), kind.into());
+            StartError::Log(LogError::Io { path, source }).to_string()
+        };
+        let full = message(io::ErrorKind::StorageFull);
+        assert!(full.contains("disk is full") && !full.contains("empty"));
+        assert!(message(io::ErrorKind::InvalidData).contains("if it is damaged"));
+    }
 }
