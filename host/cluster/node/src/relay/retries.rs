@@ -109,7 +109,12 @@ fn json_bytes(value: &Value) -> usize {
             .iter()
             .map(|(name, it)| name.len() + 3 + json_bytes(it))
             .sum(),
-        _ => 4,
+        // Counting the digits is cheaper than printing them. A fraction gets the length of the longest.
+        Value::Number(number) => match number.as_i128() {
+            Some(whole) => whole.unsigned_abs().checked_ilog10().unwrap_or(0) as usize + 3,
+            None => 25,
+        },
+        Value::Null | Value::Bool(_) => 6,
     }
 }
 
@@ -142,6 +147,19 @@ mod tests {
     //! How long the search for a leader lasts, depending on when the last one was lost.
 
     use super::*;
+
+    #[test]
+    fn the_size_of_an_input_of_long_numbers_is_about_that_of_its_text() {
+        for number in [
+            Value::from(u64::MAX),
+            Value::from(i64::MIN),
+            Value::from(70_000),
+        ] {
+            let input = Value::from(vec![number; 1000]);
+            let text = input.to_string().len();
+            assert!((text * 9 / 10..text * 12 / 10).contains(&json_bytes(&input)));
+        }
+    }
 
     /// Returns how long retries continue if every try after `from` fails at once.
     fn search(retries: &mut Retries, from: Instant) -> Duration {
