@@ -12,6 +12,7 @@ use tokio::runtime::Handle;
 use tokio::time::Instant;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, Request, Response};
+use tonic::metadata::MetadataMap;
 use tonic::{Code, Status};
 use tower::{BoxError, Service, ServiceExt as _};
 
@@ -22,6 +23,12 @@ use crate::dial::{Dial, DialError};
 /// old one would wait a minute or more for the kernel's retransmission. A new one needs three round trips.
 const SILENCE_MAX: Duration = Duration::from_millis(1500);
 
+/// The header in which a worker or a gateway lists the addresses that do not answer it.
+const UNREACHABLE: &str = "aureole-unreachable";
+
+/// How long an address is listed there after a failed call. A caller that looks for the leader tries it again sooner.
+const UNREACHABLE_FOR: Duration = Duration::from_secs(10);
+
 /// The connections of one purpose, such as Raft's messages or blobs. Cheap to clone; all clones share them.
 #[derive(Clone)]
 pub struct Channels {
@@ -29,6 +36,8 @@ pub struct Channels {
     /// A connection works only while the runtime that created it has time for it.
     runtime: Handle,
     open: Arc<Mutex<BTreeMap<String, Arc<Connection>>>>,
+    /// When a call to an address last failed, unless one was answered since.
+    failed: Arc<Mutex<BTreeMap<Arc<str>, Instant>>>,
 }
 
 struct Connection {
@@ -51,6 +60,14 @@ struct Call {
     connection: Arc<Connection>,
 }
 
+/// Returns the addresses that the sender of a call cannot reach, by its own word.
+pub fn unreachable(metadata: &MetadataMap) -> impl Iterator<Item = &str> {
+    let listed = metadata.get_all(UNREACHABLE).into_iter();
+    listed
+        .take(COORDINATORS_MAX)
+        .filter_map(|address| address.to_str().ok())
+}
+
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -64,6 +81,7 @@ impl Channels {
             dial,
             runtime: Handle::current(),
             open: Arc::default(),
+            failed: Arc::default(),
         }
     }
 
@@ -138,6 +156,13 @@ impl fmt::Debug for Channels {
 // === impl Channel ===
 
 impl Channel {
+    fn note_failure(&self) {
+        // Members judge each other through Raft.
+        if self.member.is_none() {
+            lock(&self.channels.failed).insert(Arc::clone(&self.address), Instant::now());
+        }
+    }
+
     /// Whether a refusal shows that the connection leads to another member than the address stands for now.
     fn is_misdirected(&self, headers: &HeaderMap) -> bool {
         Status::from_header_map(headers).is_some_and(|status| match self.member {
@@ -160,10 +185,18 @@ impl Service<Request<Body>> for Channel {
     }
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
+        let headers = request.headers_mut();
         if let Some(member) = self.member {
-            let headers = request.headers_mut();
             headers.insert(addressee::HEADER, member.into());
         }
+        // A follower passes this on, so that a leader which its callers cannot reach hands over.
+        lock(&self.channels.failed).retain(|address, at| {
+            let is_recent = at.elapsed() < UNREACHABLE_FOR;
+            if is_recent && let Ok(address) = address.parse() {
+                headers.append(UNREACHABLE, address);
+            }
+            is_recent
+        });
         let channel = self.clone();
         Box::pin(async move {
             let connection = channel.channels.connection(&channel.address)?;
@@ -172,9 +205,11 @@ impl Service<Request<Body>> for Channel {
                 channel,
                 connection,
             };
-            let response = call.connection.channel.clone().oneshot(request).await?;
+            let response = call.connection.channel.clone().oneshot(request).await;
+            let response = response.inspect_err(|_| call.channel.note_failure())?;
             if !call.channel.is_misdirected(response.headers()) {
                 *lock(&call.connection.waiting_since) = None;
+                lock(&call.channel.channels.failed).remove(&call.channel.address);
             }
             Ok(response)
         })
@@ -189,6 +224,7 @@ impl Drop for Call {
         if waiting_since.is_none_or(|since| since.elapsed() < SILENCE_MAX) {
             return;
         }
+        self.channel.note_failure();
         let (mut open, address) = (lock(&self.channel.channels.open), &*self.channel.address);
         // Another call may have replaced it already. Calls that still use it keep it open until they end.
         if open

@@ -9,5 +9,5 @@ mod cache;
 mod dial;
 
 pub use addressee::Addressee;
-pub use cache::{Channel, Channels};
+pub use cache::{Channel, Channels, unreachable};
 pub use dial::{Dial, DialError, NoDialer};

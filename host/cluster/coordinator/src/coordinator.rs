@@ -29,7 +29,7 @@ use crate::config::{Clock, Config};
 use crate::events::Event;
 use crate::fallbacks::Fallbacks;
 use crate::fitness::hand_over_when_unfit;
-use crate::group::{LeaderWatch, MayBeStale, hand_over_when_slow};
+use crate::group::{LeaderWatch, MayBeStale};
 use crate::hub::{Hub, WorkerStatus};
 use crate::inner::Inner;
 use crate::limits::{MESSAGE_BYTES_MAX, START_PATIENCE};
@@ -42,6 +42,7 @@ use crate::raft::Metrics;
 use crate::stalls::StallDetector;
 use crate::start::{self, StartError, Started};
 use crate::traces::TraceContexts;
+use crate::trials::hand_over_on_trial;
 use crate::verify::{InputKeys, SharedVerifier, Verifier};
 use crate::workers::WorkersService;
 
@@ -115,7 +116,7 @@ impl Coordinator {
             let (group, limit) = (Arc::clone(&group), config.hang_timeout);
             runtime
                 .handle()
-                .spawn(hand_over_when_slow(Arc::clone(&group)));
+                .spawn(hand_over_on_trial(Arc::clone(&group)));
             let handing_over = hand_over_when_unfit(group, Handle::current(), limit);
             runtime.handle().spawn(handing_over);
         }

@@ -15,7 +15,9 @@ use tokio::time::{Instant, sleep};
 use crate::blobs::{StorageFault, UpkeepWatch};
 use crate::group::Group;
 use crate::limits::FITNESS_EVERY;
+use crate::outcomes::Outcomes;
 use crate::speed::Speeds;
+use crate::trials::Trials;
 use crate::verify::{SharedVerifier, VerifyError};
 
 /// A member adds this header to its answer to `Hello` while it could not work as the leader.
@@ -40,6 +42,8 @@ pub(crate) struct MemberHealth {
     verifier_down: Mutex<Option<Instant>>,
     pub(crate) upkeep: UpkeepWatch,
     pub(crate) speeds: Speeds,
+    pub(crate) outcomes: Outcomes,
+    pub(crate) trials: Trials,
 }
 
 impl fmt::Display for HealthFault {

@@ -2,7 +2,6 @@
 //! stop.
 
 mod candidacy;
-mod comparison;
 mod founding;
 mod halt;
 mod heartbeats;
@@ -21,7 +20,6 @@ use tokio::sync::{Mutex, RwLock, watch};
 use tokio::time::Instant;
 
 pub(crate) use self::candidacy::stand_when_leaderless;
-pub(crate) use self::comparison::hand_over_when_slow;
 pub(crate) use self::founding::{alone, found};
 pub(crate) use self::halt::Halt;
 pub(crate) use self::heartbeats::send_heartbeats_during_writes;

@@ -30,6 +30,7 @@ mod log_damage;
 mod machine;
 mod members;
 mod network;
+mod outcomes;
 mod placement;
 mod planner;
 mod proof_locks;
@@ -46,6 +47,7 @@ mod stalls;
 mod start;
 mod timeouts;
 mod traces;
+mod trials;
 mod verify;
 mod wire;
 mod workers;
@@ -59,10 +61,12 @@ pub use hub::WorkerStatus;
 pub use log::LogError;
 pub use members::{ClusterStatus, MemberError, MemberStatus, MembersService, Requester};
 pub use network::RaftService;
+pub use outcomes::{Trouble, Work};
 pub use proposer::ProposeError;
 pub use snapshot::SnapshotError;
 pub use speed::{SlowPart, Speeds, TimedPart};
 pub use start::StartError;
+pub use trials::LeaderVerdict;
 pub use verify::{
     CircuitKey, Claim, InputKeys, KeyError, SharedVerifier, Verdict, Verifier, VerifyError,
 };

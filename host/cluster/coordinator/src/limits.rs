@@ -310,21 +310,40 @@ pub(crate) const SLOW_LINK_SECONDS: usize = 6;
 /// Long enough for bursts that come every ten seconds.
 pub(crate) const SLOW_WINDOW: Duration = Duration::from_secs(30);
 
-/// How long slowness counts against an heir: longer than against the leader, by two tests of an idle disk.
-pub(crate) const HEIR_WINDOW: Duration = Duration::from_secs(40);
-
 /// How long a member's report of its speed counts. One comes every second.
 pub(crate) const REPORT_VALID: Duration = Duration::from_secs(5);
 
-/// How many times slower than its heir a leader must be. Equal machines differ by less.
-pub(crate) const SLOWER_FACTOR: u32 = 2;
+/// A submission or a commit is late after this time. On a machine that is only busy, it takes a tenth of it.
+pub(crate) const WORK_LATE: Duration = Duration::from_secs(1);
 
-/// What a hand-over must save each submission beyond that factor: about what the hand-over costs once.
-pub(crate) const HAND_OVER_GAIN: Duration = Duration::from_millis(500);
+/// Work gets a second more for so many bytes. To send them to two followers takes a line of 32 Mbit/s.
+pub(crate) const WORK_BYTES_A_SECOND: u32 = 2_000_000;
 
-/// The same for a member that has handed over within `HAND_OVER_MEMORY`. If the leader's own load makes each member
-/// slow, leadership would otherwise go round and round. Beyond this time submissions begin to fail.
-pub(crate) const HAND_OVER_AGAIN_GAIN: Duration = Duration::from_secs(3);
+/// A leader hands over after trouble of so many seconds. A stall of a shared disk or a burst of requests is shorter.
+pub(crate) const BAD_SECONDS: u32 = 25;
 
-/// See [`HAND_OVER_AGAIN_GAIN`].
-pub(crate) const HAND_OVER_MEMORY: Duration = Duration::from_secs(300);
+/// So many good seconds end any streak of bad ones.
+pub(crate) const BAD_BALANCE_MAX: u32 = 10;
+
+/// So many seconds without a bad one end it too. A worker that cannot reach the leader says so at least every 10 s.
+pub(crate) const QUIET_SECONDS: u32 = 15;
+
+/// How long a caller's complaint counts: until the leader has asked the followers, and has judged a second.
+pub(crate) const COMPLAINT_VALID: Duration = Duration::from_secs(3);
+
+/// The pauses after the first trials; each further one is twice as long. The first two are short, because the heir may
+/// have the same fault. The third allows only three changes of leader in ten minutes.
+pub(crate) const TRIAL_PAUSES: [Duration; 3] = [
+    Duration::from_secs(30),
+    Duration::from_secs(60),
+    Duration::from_secs(600),
+];
+
+/// The longest pause. Even under lasting overload, a leader that then turns bad goes on the same day.
+pub(crate) const TRIAL_PAUSE_MAX: Duration = Duration::from_secs(6 * 3600);
+
+/// The shortest calm after which the pauses begin anew. Health names a trial for as long.
+pub(crate) const TRIAL_MEMORY: Duration = Duration::from_secs(1200);
+
+/// Under load, every follower lacks a few of the newest blobs. Heirs are compared in steps of so many.
+pub(crate) const LACKING_STEP: u64 = 16;

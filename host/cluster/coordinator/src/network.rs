@@ -49,6 +49,7 @@ use crate::raft::{LogId, Member, Types, Vote};
 use crate::snapshot::{SnapshotError, SnapshotFile};
 use crate::speed::SpeedReport;
 use crate::timeouts::Timeouts;
+use crate::trials::Standing;
 use crate::{Dial, DialError};
 
 /// The header of an answer to `Hello` that has the position of the member's newest entry.
@@ -56,6 +57,17 @@ const NEWEST_HEADER: &str = "aureole-newest-bin";
 
 /// The header of that answer that has the member's speed. Releases up to 0.1.2 do not send it.
 const SPEED_HEADER: &str = "aureole-speed-bin";
+
+/// The header of that answer that has the member's standing. Releases up to 0.1.3 do not send it.
+const STANDING_HEADER: &str = "aureole-standing-bin";
+
+/// A member's answer to the question whether it could work as the leader.
+#[derive(Debug)]
+pub(crate) struct Fitness {
+    pub(crate) is_fit: bool,
+    pub(crate) speed: Option<SpeedReport>,
+    pub(crate) standing: Standing,
+}
 
 /// Why a member gave no answer.
 #[derive(Debug, Error)]
@@ -307,13 +319,13 @@ impl Peer {
     }
 
     /// Returns whether the member could work as the leader, and how fast it is.
-    pub(crate) async fn fitness(
-        &self,
-        patience: Duration,
-    ) -> Result<(bool, Option<SpeedReport>), PeerError> {
+    pub(crate) async fn fitness(&self, patience: Duration) -> Result<Fitness, PeerError> {
         let answer = self.greet(None, patience).await?;
-        let is_fit = !answer.metadata().contains_key(crate::fitness::UNFIT_HEADER);
-        Ok((is_fit, header(&answer, SPEED_HEADER)))
+        Ok(Fitness {
+            is_fit: !answer.metadata().contains_key(crate::fitness::UNFIT_HEADER),
+            speed: header(&answer, SPEED_HEADER),
+            standing: header(&answer, STANDING_HEADER).unwrap_or_default(),
+        })
     }
 
     async fn greet(

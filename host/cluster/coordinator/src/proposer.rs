@@ -17,6 +17,7 @@ use crate::group::{Group, confirm};
 use crate::limits::{
     BATCH_MAX, BESIDE_MIN, PROPOSALS_QUEUED_MAX, PROPOSE_PATIENCE, REGROUP_YIELDS,
 };
+use crate::outcomes::Trouble;
 use crate::raft::{Batch, Raft, Types};
 
 /// Why a proposed command has no outcome.
@@ -162,6 +163,7 @@ async fn write_batches(
         }
         // A transfer of leadership waits for entries in flight, and blocks new ones.
         let writing = Arc::clone(&group.writing).read_owned().await;
+        let work = group.fitness.outcomes.begin(Trouble::Commits, 0);
         // Awaited here, so that entries reach the log in the order of their proposals.
         let begun = begin(&group.raft, Batch::of(commands, &encoded)).await;
         let raft = group.raft.clone();
@@ -170,7 +172,8 @@ async fn write_batches(
                 Ok(pending) => decided(&raft, pending).await,
                 Err(error) => Err(error),
             };
-            drop(writing);
+            // An entry fails only by a timeout, which is late, or when this member no longer leads.
+            drop((writing, work));
             answer(answers, written);
             for _ in 0..REGROUP_YIELDS {
                 tokio::task::yield_now().await;

@@ -1,8 +1,5 @@
-//! How long the parts that a leader needs take on each member, and whether another member would be much faster.
-//!
-//! The comparison is uneven on purpose. A leader counts as slow only after several slow seconds. Its heir counts as
-//! slow after one or two, and for longer. So a slowness that all members share moves no leader, even while it begins
-//! or ends.
+//! How long the parts that a leader needs take on each member. Health names the slow ones, and a leader that hands
+//! over chooses its heir by these times.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
@@ -15,8 +12,8 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use crate::limits::{
-    FITNESS_EVERY, HEIR_WINDOW, REPORT_VALID, SLOW_LINK_SECONDS, SLOW_SECONDS, SLOW_STEP,
-    SLOW_STORE, SLOW_WINDOW, SLOWER_FACTOR,
+    FITNESS_EVERY, REPORT_VALID, SLOW_LINK_SECONDS, SLOW_SECONDS, SLOW_STEP, SLOW_STORE,
+    SLOW_WINDOW,
 };
 
 /// A part that a member waits for. Members exchange these by their position, so a new one goes last.
@@ -62,8 +59,8 @@ struct SpeedState {
 pub(crate) struct SpeedReport {
     /// The parts that have been slow several times.
     pub(crate) slow: BTreeMap<TimedPart, Duration>,
-    /// A pessimistic time for each part that was measured.
-    at_worst: BTreeMap<TimedPart, Duration>,
+    /// The median time of each part that was measured. Release 0.1.3 sends a pessimistic time here.
+    typical: BTreeMap<TimedPart, Duration>,
 }
 
 impl TimedPart {
@@ -103,16 +100,6 @@ impl fmt::Display for SlowPart {
     }
 }
 
-/// Estimates how long a submission waits for a leader with these times.
-fn submission_time(times: &BTreeMap<TimedPart, Duration>) -> Duration {
-    let waits = times.iter().map(|(part, time)| match part {
-        TimedPart::Disk | TimedPart::Link => time.saturating_mul(3),
-        TimedPart::ObjectStore => *time / 2,
-        TimedPart::Names => Duration::ZERO,
-    });
-    waits.fold(Duration::ZERO, Duration::saturating_add)
-}
-
 impl Speeds {
     fn lock(&self) -> MutexGuard<'_, SpeedState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
@@ -125,7 +112,7 @@ impl Speeds {
         match times.back_mut() {
             Some((at, longest)) if at.elapsed() < FITNESS_EVERY => *longest = took.max(*longest),
             _ => {
-                times.retain(|(at, _)| at.elapsed() < HEIR_WINDOW);
+                times.retain(|(at, _)| at.elapsed() < SLOW_WINDOW);
                 times.push_back((Instant::now(), took));
             }
         }
@@ -140,17 +127,6 @@ impl Speeds {
         self.record(TimedPart::Disk, began.elapsed());
     }
 
-    /// Returns whether a part has been slow in the last few seconds. If not, the member may have recovered.
-    pub(crate) fn was_just_slow(&self, part: TimedPart) -> bool {
-        let is_recent = |(at, took): &(Instant, Duration)| {
-            at.elapsed() < REPORT_VALID && *took >= part.slow_from()
-        };
-        self.lock()
-            .own
-            .get(&part)
-            .is_some_and(|times| times.iter().any(is_recent))
-    }
-
     /// Returns this member's report.
     pub(crate) fn report(&self) -> SpeedReport {
         let running = self.lock().disk_test.map(|began| began.elapsed());
@@ -162,20 +138,20 @@ impl Speeds {
             .slow
             .extend(HostName::slow_lookup().map(|took| (TimedPart::Names, took)));
         for (&part, times) in &self.lock().own {
-            let nth_longest = |rank: usize, window| {
-                let recent = times.iter().filter(|(at, _)| at.elapsed() < window);
-                let mut recent = Vec::from_iter(recent.map(|(_, took)| *took));
-                recent.sort_unstable_by_key(|took| Reverse(*took));
-                recent.get(rank - 1).copied()
-            };
+            let recent = times.iter().filter(|(at, _)| at.elapsed() < SLOW_WINDOW);
+            let mut recent = Vec::from_iter(recent.map(|(_, took)| *took));
+            recent.sort_unstable_by_key(|took| Reverse(*took));
             let seconds = match part {
                 TimedPart::Link => SLOW_LINK_SECONDS,
                 _ => SLOW_SECONDS,
             };
-            let slow = nth_longest(seconds, SLOW_WINDOW).filter(|took| *took >= part.slow_from());
-            report.slow.extend(slow.map(|took| (part, took)));
-            let at_worst = nth_longest(2, HEIR_WINDOW).max(times.back().map(|(_, took)| *took));
-            report.at_worst.extend(at_worst.map(|took| (part, took)));
+            let slow = recent.get(seconds - 1);
+            let slow = slow.filter(|took| **took >= part.slow_from());
+            report.slow.extend(slow.map(|took| (part, *took)));
+            // An idle part is tested seldom.
+            let last = times.back().map(|(_, took)| took);
+            let typical = recent.get(recent.len() / 2).or(last);
+            report.typical.extend(typical.map(|took| (part, *took)));
         }
         report
     }
@@ -217,23 +193,26 @@ impl Speeds {
             .collect()
     }
 
-    /// Returns whether any member has recently found this part slow. All then test theirs often, so that they can compare.
+    /// Returns whether any member has recently found this part slow. All then test theirs often, so that a
+    /// leader can choose its heir.
     #[must_use]
     pub fn is_in_doubt(&self, part: TimedPart) -> bool {
         let others = self.others();
-        let is_slow = |report: &SpeedReport| report.at_worst.get(&part) >= Some(&part.slow_from());
+        let is_slow = |report: &SpeedReport| report.slow.contains_key(&part);
         !others.is_empty() && (is_slow(&self.report()) || others.values().any(is_slow))
     }
 }
 
 impl SpeedReport {
-    /// Returns whether a submission would be much faster if the other member led, and save at least `gain`.
-    pub(crate) fn is_much_slower_than(&self, other: &Self, gain: Duration) -> bool {
-        let is_known =
-            |part: &TimedPart| *part == TimedPart::Names || other.at_worst.contains_key(part);
-        self.slow.keys().all(is_known)
-            && submission_time(&self.slow).saturating_sub(gain)
-                > submission_time(&other.at_worst).saturating_mul(SLOWER_FACTOR)
+    /// Estimates for how many half seconds a submission would typically wait if this member led. Equal machines
+    /// differ by less than one.
+    pub(crate) fn delay(&self) -> u128 {
+        let waits = self.typical.iter().map(|(part, time)| match part {
+            TimedPart::Disk | TimedPart::Link => 3 * time.as_millis(),
+            TimedPart::ObjectStore => time.as_millis() / 2,
+            TimedPart::Names => 0,
+        });
+        waits.sum::<u128>() / 500
     }
 
     /// Lists the slow parts of the member that made this report.
@@ -249,52 +228,24 @@ impl SpeedReport {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::limits::HAND_OVER_GAIN;
 
-    /// Gives two members' disks a time in milliseconds for each second, and returns when the first would hand over.
-    async fn hands_over(leader: impl Fn(u64) -> u64, heir: impl Fn(u64) -> u64) -> Option<u64> {
-        let (one, other) = (Speeds::default(), Speeds::default());
-        for second in 0..120 {
-            one.record(TimedPart::Disk, Duration::from_millis(leader(second)));
-            other.record(TimedPart::Disk, Duration::from_millis(heir(second)));
-            if one
-                .report()
-                .is_much_slower_than(&other.report(), HAND_OVER_GAIN)
-            {
-                return Some(second);
-            }
+    /// Gives a disk a time in milliseconds for each second of a minute.
+    async fn report(millis: impl Fn(u64) -> u64) -> SpeedReport {
+        let speeds = Speeds::default();
+        for second in 0..60 {
+            speeds.record(TimedPart::Disk, Duration::from_millis(millis(second)));
             tokio::time::advance(FITNESS_EVERY).await;
         }
-        None
+        speeds.report()
     }
 
     #[tokio::test(start_paused = true)]
-    async fn only_a_leader_that_is_often_much_slower_than_its_heir_hands_over() {
-        for slow in (0..8).map(|doublings| 200 << doublings) {
-            let every = |period| {
-                move |second: u64| {
-                    if second.is_multiple_of(period) {
-                        slow
-                    } else {
-                        5
-                    }
-                }
-            };
-            let from = |first: u64| {
-                move |second| {
-                    if (first..50).contains(&second) {
-                        slow
-                    } else {
-                        5
-                    }
-                }
-            };
-            assert_eq!(hands_over(every(1), |_| 5).await, Some(2), "steady");
-            assert_eq!(hands_over(every(10), |_| 5).await, Some(20), "bursts");
-            assert_eq!(hands_over(every(20), |_| 5).await, None, "rare");
-            assert_eq!(hands_over(every(1), |_| slow / 2).await, None, "similar");
-            assert_eq!(hands_over(from(10), from(12)).await, None, "shared");
-        }
-        assert_eq!(hands_over(|_| 190, |_| 1).await, None, "only busy");
+    async fn a_disk_that_stalls_now_and_then_is_named_but_does_not_spoil_an_heir() {
+        let stalls = report(|second| if second % 10 < 2 { 2000 } else { 5 }).await;
+        assert_eq!((stalls.slow.len(), stalls.delay()), (1, 0));
+        let slow = report(|_| 500).await;
+        assert_eq!((slow.slow.len(), slow.delay()), (1, 3));
+        let busy = report(|_| 150).await;
+        assert_eq!((busy.slow.len(), busy.delay()), (0, 0));
     }
 }

@@ -12,7 +12,7 @@ use std::time::Duration;
 use aureole_api::Problem;
 use aureole_api::rest::{Check, Health};
 use aureole_coordinator::blobs::{StorageFault, Upkeep};
-use aureole_coordinator::{Coordinator, MemberStatus, SlowPart, WorkerStatus};
+use aureole_coordinator::{Coordinator, LeaderVerdict, MemberStatus, SlowPart, WorkerStatus};
 use aureole_store::{ArchiveError, Depot, Space};
 use aureole_verbs::{Gateway, GetChecks};
 use tokio::sync::watch;
@@ -34,6 +34,8 @@ const RECEIPTS: &str = "receipts";
 const VERIFIER: &str = "verifier";
 /// No disk, link, object store or name server is slow. Reported only when it fails.
 const SPEED: &str = "speed";
+/// The leader's work goes well. Reported only when it does not, and for a while after a hand-over.
+const LEADER: &str = "leader";
 /// At least one worker takes tasks.
 pub const WORKERS: &str = "workers";
 /// This worker has joined a leader.
@@ -88,6 +90,10 @@ pub async fn of(
             ![DEPOT, BLOBS, RECEIPTS, VERIFIER, SPEED].contains(&check.name.as_str())
         });
         checks.extend(of_disk(&desk.disk, &desk.upkeep, &desk.coordinator).await);
+        // Only the leader knows of its own trouble.
+        if of_leader.iter().any(|check| check.name == LEADER) {
+            checks.retain(|check| check.name != LEADER);
+        }
         // If the leader has no archive either, its check says so.
         if let Some(leaders) = of_leader.iter_mut().find(|it| it.name == ARCHIVE && it.ok)
             && let Some(own) = of_follower(&desk.history, &desk.coordinator).await
@@ -182,6 +188,10 @@ pub async fn of_disk(
         checks.push(check(VERIFIER, false, detail.to_owned()));
     }
     checks.extend(speed(&coordinator.slow_parts()));
+    checks.extend(coordinator.leader_verdict().map(|verdict| {
+        let is_past = matches!(verdict, LeaderVerdict::HandedOver { .. });
+        check(LEADER, is_past, verdict.to_string())
+    }));
     checks
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard, PoisonError};
 
 use aureole_api::{Problem, codes, rest};
+use aureole_coordinator::Trouble;
 use aureole_ledger::commands;
 use aureole_ledger::{
     CircuitId, Digest, Millis, Outcome, Role, TaskId, TaskKind, TaskPhase, TaskRecord, TenantId,
@@ -264,7 +265,17 @@ impl Desk {
             bytes: input_bytes,
         };
         let reservation = self.reserve(&caller.tenant, incoming)?;
-        let input = self.seal(input_key, fresh, plain).await?;
+        // Only the steps from here on are timed: a tenant can make the earlier ones slow, with a costly schema.
+        let work = self
+            .coordinator
+            .begin_work(Trouble::Submissions, input_bytes);
+        let input = match self.seal(input_key, fresh, plain).await {
+            Ok(input) => input,
+            Err(problem) => {
+                work.fail();
+                return Err(problem);
+            }
+        };
         let command = commands::SubmitTask {
             task: fresh,
             circuit,
@@ -280,7 +291,7 @@ impl Desk {
         self.coordinator
             .follow(fresh, traceparent(&Span::current()));
         let outcome = self.propose(command).await;
-        drop(reservation);
+        drop((reservation, work));
         let task = match outcome {
             Ok(Outcome::TaskSubmitted { task, .. }) => task,
             Ok(_) => {

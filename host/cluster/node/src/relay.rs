@@ -40,6 +40,7 @@ use aureole_verbs::{Caller, Gateway, KeyHash, Perform, Principal, Verb};
 
 pub(crate) use auth_cache::AuthCache;
 pub(crate) use circuit_files::CircuitFiles;
+pub(crate) use remote::BYTES_HEADER;
 pub(crate) use service::DeskService;
 pub(crate) use tokens::{Grants, TenantRule, Tokens};
 pub(crate) use verifying::GatewayVerifier;
@@ -228,7 +229,11 @@ impl Relay {
         let work = async {
             if id != local.member {
                 let address = &leads.address;
-                return self.remote.perform(address, by, &verb, left).await;
+                let answer = self.remote.perform(address, by, &verb, left).await;
+                if let Err(RelayError::NoLeader(_)) = answer {
+                    local.coordinator.note_unreachable(address);
+                }
+                return answer;
             }
             let done = tokio::time::timeout(left, local.perform(by, verb)).await;
             done.unwrap_or_else(|_| Err(RelayError::NoLeader("no answer in time".to_owned())))

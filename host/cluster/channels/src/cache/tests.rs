@@ -103,3 +103,22 @@ async fn a_silent_connection_is_replaced_and_an_idle_one_is_kept() {
         skip_the_silence().await;
     }
 }
+
+#[tokio::test]
+async fn a_caller_names_the_address_that_does_not_answer_until_it_does() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let follower = listener.local_addr().unwrap();
+    let echo = tower::service_fn(|request: Request<Body>| {
+        let metadata = MetadataMap::from_headers(request.headers().clone());
+        let status = Status::aborted(String::from_iter(unreachable(&metadata)));
+        std::future::ready(Ok::<Response<Body>, Infallible>(status.into_http()))
+    });
+    tokio::spawn(Server::builder().serve_with_incoming(echo, TcpIncoming::from(listener)));
+    let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let channels = moved(silent.local_addr().unwrap(), follower);
+    let (leader, other) = (channels.to(NAME).unwrap(), channels.to("b:1").unwrap());
+    assert_eq!(call(&leader, SILENCE_MAX * 11 / 10).await, None);
+    assert_eq!(call(&other, LONG).await.unwrap(), NAME);
+    call(&leader, LONG).await.unwrap();
+    assert_eq!(call(&other, LONG).await.unwrap(), "");
+}

@@ -7,6 +7,7 @@
 //! A failure on the way only causes an election, because members vote only for a candidate that has
 //! all committed entries.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -17,9 +18,24 @@ use tokio::time::{sleep, timeout};
 use super::status::{lag, matched};
 use super::{MemberError, Origin, Verb};
 use crate::group::{Group, leader_of};
-use crate::limits::TRANSFER_PATIENCE;
+use crate::limits::{LACKING_STEP, TRANSFER_PATIENCE};
+use crate::network::Fitness;
 use crate::network::message::HandOver;
 use crate::raft::Member;
+use crate::speed::SpeedReport;
+
+/// Orders heirs, by the most important quality first.
+fn merit(heir: &Fitness) -> impl Ord + use<> {
+    let standing = &heir.standing;
+    (
+        Reverse(heir.speed.as_ref().map_or(0, SpeedReport::delay)),
+        !standing.was_tried,
+        standing.has_complaint(),
+        standing.hears,
+        // A member that has not counted yet has only just started, and comes last.
+        standing.lacks.map(|lacks| Reverse(lacks / LACKING_STEP)),
+    )
+}
 
 // === impl Group ===
 
@@ -29,31 +45,34 @@ impl Group {
         self.heirs().pop()
     }
 
-    /// As [`Self::heir`], among the voters that answer that they could work as the leader. A slow one comes last.
+    /// As [`Self::best_heir`], for a leader that cannot wait for a slow member.
     pub(crate) async fn fit_heir(&self) -> Option<u64> {
-        let fit = self.fit_heirs(self.timeouts.candidacy_answer()).await;
-        let reports = self.fitness.speeds.others();
-        fit.into_iter()
-            .max_by_key(|id| reports.get(id).is_none_or(|it| it.slow.is_empty()))
+        self.best_heir(self.timeouts.candidacy_answer()).await
     }
 
-    /// Returns those of [`Self::heirs`] that answer in time that they could work as the leader.
-    pub(crate) async fn fit_heirs(&self, patience: Duration) -> Vec<u64> {
+    /// Returns the best of the voters that answer in time that they could work as the leader.
+    pub(crate) async fn best_heir(&self, patience: Duration) -> Option<u64> {
         let asked = self
             .heirs()
             .into_iter()
-            .map(|id| async move { self.ask_fitness(id, patience).await?.then_some(id) });
-        join_all(asked).await.into_iter().flatten().collect()
+            .map(|id| async move { Some((id, self.ask_fitness(id, patience).await?)) });
+        let answers = join_all(asked).await.into_iter().flatten();
+        // Of equals this takes the last, which has the most complete log.
+        let best = answers
+            .filter(|(_, it)| it.is_fit)
+            .max_by_key(|(_, it)| merit(it));
+        best.map(|(id, _)| id)
     }
 
-    /// Asks a member whether it could work as the leader, and keeps the report of its speed.
-    pub(crate) async fn ask_fitness(&self, id: u64, patience: Duration) -> Option<bool> {
+    /// Asks a member whether it could work as the leader, and keeps its reports.
+    pub(crate) async fn ask_fitness(&self, id: u64, patience: Duration) -> Option<Fitness> {
         let peer = self.network.peer(id, &self.member(id)?);
-        let (is_fit, report) = peer.fitness(patience).await.ok()?;
-        if let Some(report) = report {
-            self.fitness.speeds.hear(id, report);
+        let fitness = peer.fitness(patience).await.ok()?;
+        if let Some(report) = &fitness.speed {
+            self.fitness.speeds.hear(id, report.clone());
         }
-        Some(is_fit)
+        self.fitness.trials.hear(&fitness.standing);
+        Some(fitness)
     }
 
     /// Hands leadership over by this member's own decision.

@@ -19,7 +19,7 @@ use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::message::{HandOver, MessageError, SnapshotHeader, decode, decode_append, encode};
-use super::{Answer, NEWEST_HEADER, SPEED_HEADER};
+use super::{Answer, NEWEST_HEADER, SPEED_HEADER, STANDING_HEADER};
 use crate::fitness::UNFIT_HEADER;
 use crate::group::Group;
 use crate::limits::{
@@ -344,9 +344,15 @@ impl RaftRpc for RaftService {
             let newest = MetadataValue::from_bytes(&newest);
             reply.metadata_mut().insert_bin(NEWEST_HEADER, newest);
         }
-        if let Ok(speed) = encode(&self.group.fitness.speeds.report()) {
-            let speed = MetadataValue::from_bytes(&speed);
-            reply.metadata_mut().insert_bin(SPEED_HEADER, speed);
+        let reports = [
+            (SPEED_HEADER, encode(&self.group.fitness.speeds.report())),
+            (STANDING_HEADER, encode(&self.group.own_standing())),
+        ];
+        for (name, report) in reports {
+            if let Ok(report) = report {
+                let report = MetadataValue::from_bytes(&report);
+                reply.metadata_mut().insert_bin(name, report);
+            }
         }
         if self.group.fitness.unfit().is_some() {
             reply.metadata_mut().insert(UNFIT_HEADER, 1.into());

@@ -1,5 +1,7 @@
 //! The coordinator role of a process: ledger, depot, vault, and the desk that gateways call.
 
+mod callers;
+
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::atomic::AtomicBool;
@@ -25,6 +27,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tonic::service::interceptor::{InterceptedService, InterceptorLayer};
 
+use self::callers::{CallerGuard, GatewayGuard};
 use super::acceptor;
 use super::disk::DiskGuard;
 use super::runtimes::{self, OnRuntime};
@@ -311,7 +314,10 @@ impl Member {
             .add_service(guarded(upkeep, operators))
             // No guard: a process that joins with a token has no certificate yet.
             .add_service(OnRuntime::here(EnrolService::server(signer)))
-            .add_service(guarded(coordinator.workers_service(), workers.clone()))
+            .add_service(guarded(
+                coordinator.workers_service(),
+                CallerGuard(workers.clone(), coordinator.clone()),
+            ))
             .add_service(guarded(
                 UploadsService::for_workers(self.replicated.clone()),
                 DiskGuard(workers.clone(), coordinator.clone()),
@@ -321,7 +327,10 @@ impl Member {
                 DiskGuard(workers, coordinator.clone()),
             ))
             .add_optional_service(direct)
-            .add_service(guarded(DeskService::server(local), gateways));
+            .add_service(guarded(
+                DeskService::server(local),
+                GatewayGuard(CallerGuard(gateways, coordinator.clone())),
+            ));
         let runtime = coordinator.raft_runtime();
         let listener = runtimes::move_listener(listener, &runtime)
             .map_err(|source| StartError::Listen { address, source })?;

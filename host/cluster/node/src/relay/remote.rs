@@ -37,6 +37,9 @@ const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(2);
 /// line of 1 Mbit/s, and all small requests with them.
 const BULK_BYTES: usize = 256 << 10;
 
+/// The header that announces the size of such a request, so that the leader can tell whether it arrives late.
+pub(crate) const BYTES_HEADER: &str = "aureole-bytes";
+
 /// Calls coordinators' desks.
 pub(super) struct Remote {
     search: LeaderSearch,
@@ -105,8 +108,12 @@ impl Remote {
         call: v1::VerbCall,
         left: Duration,
     ) -> Result<WireAnswer, RelayError> {
-        let mut client = self.desk(address, call.arguments.len())?;
-        let call = with_deadline(call, left);
+        let bytes = call.arguments.len();
+        let mut client = self.desk(address, bytes)?;
+        let mut call = with_deadline(call, left);
+        if bytes > BULK_BYTES {
+            call.metadata_mut().insert(BYTES_HEADER, bytes.into());
+        }
         let reply = async { client.call(call).await.map(Response::into_inner) };
         answer(self.within(address, left, reply).await?)
     }
