@@ -3,6 +3,7 @@
 //! Coordinators, which are gateways too, are `c1`, `c2`, ...; workers `w1`, `w2`, ...
 //! Each has a folder, a log and a configuration file of its own, as on machines of their own.
 
+mod arrivals;
 mod audit;
 mod config;
 mod gateways;
@@ -35,6 +36,7 @@ use crate::net::Net;
 use crate::place::{binary, plugin};
 use crate::wait::eventually;
 
+pub use arrivals::Arrivals;
 pub use audit::Verdict;
 pub use server::Server;
 pub use slowed::{Part, SlowCluster};

@@ -125,6 +125,19 @@ impl Faults {
         self.order(Order::SyncDelay, i64::try_from(by.as_micros())?)
     }
 
+    /// Makes every sync wait until this time is over. Other faults stay.
+    ///
+    /// # Errors
+    /// See [`Faults::slow_disk`].
+    pub async fn stall(&self, time: Duration) -> anyhow::Result<()> {
+        let mut delay = [0; 8];
+        self.control
+            .read_exact_at(&mut delay, 8 * Order::SyncDelay as u64)?;
+        self.hanging_disk()?;
+        tokio::time::sleep(time).await;
+        self.order(Order::SyncDelay, i64::from_ne_bytes(delay))
+    }
+
     /// From now on every look-up of a name takes this much longer.
     ///
     /// # Errors

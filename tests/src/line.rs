@@ -5,10 +5,10 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::tcp::{ReadHalf, WriteHalf};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::tcp::WriteHalf;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Notify, mpsc};
+use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
 /// Bytes that travel together.
@@ -55,10 +55,22 @@ impl Line {
     }
 }
 
+/// One process's way to one address.
+#[derive(Debug, Default)]
+pub(crate) struct Way {
+    /// While this is set, connections fall silent. They stay so, as if the other machine had been reset meanwhile.
+    pub(crate) is_cut: watch::Sender<bool>,
+    /// Where new connections lead in place of their target.
+    pub(crate) detour: Mutex<Option<String>>,
+    /// Closes its connections.
+    pub(crate) reset: Notify,
+}
+
 /// Returns an address that leads to the targets in turn, over both lines. It has a name, so each connection needs a look-up.
 pub(crate) fn proxy(
     near: Arc<Line>,
     far: Arc<Line>,
+    way: Arc<Way>,
     targets: Vec<String>,
 ) -> anyhow::Result<String> {
     let address = aureole_servers::free_address()?;
@@ -70,7 +82,9 @@ pub(crate) fn proxy(
             let Ok((caller, _)) = listener.accept().await else {
                 return;
             };
-            tokio::spawn(join(caller, target, Arc::clone(&near), Arc::clone(&far)));
+            let detour = way.detour.lock().ok().and_then(|it| it.clone());
+            let (near, far, way) = (Arc::clone(&near), Arc::clone(&far), Arc::clone(&way));
+            tokio::spawn(join(caller, detour.unwrap_or(target), near, far, way));
         }
     });
     Ok(format!("localhost:{}", address.port()))
@@ -81,20 +95,28 @@ async fn join(
     target: String,
     near: Arc<Line>,
     far: Arc<Line>,
+    way: Arc<Way>,
 ) -> io::Result<()> {
     let mut called = TcpStream::connect(target).await?;
     caller.set_nodelay(true)?;
     called.set_nodelay(true)?;
-    let (caller, called) = (caller.split(), called.split());
+    let (mut caller, called) = (caller.split(), called.split());
+    let mut is_cut = way.is_cut.subscribe();
     tokio::select! {
-        ended = carry(caller.0, called.1, &near, &far) => ended,
-        ended = carry(called.0, caller.1, &far, &near) => ended,
-        () = near.reset.notified() => Ok(()),
+        biased;
+        _ = is_cut.wait_for(|is_cut| *is_cut) => {}
+        ended = carry(&mut caller.0, called.1, &near, &far) => return ended,
+        ended = carry(called.0, caller.1, &far, &near) => return ended,
+        () = near.reset.notified() => return Ok(()),
+        () = way.reset.notified() => return Ok(()),
     }
+    // Both sockets stay open until the caller gives up.
+    let swallowed = tokio::io::copy(&mut caller.0, &mut tokio::io::sink()).await;
+    swallowed.map(drop)
 }
 
 async fn carry(
-    mut source: ReadHalf<'_>,
+    mut source: impl AsyncRead + Unpin,
     mut sink: WriteHalf<'_>,
     from: &Line,
     to: &Line,

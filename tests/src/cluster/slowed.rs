@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
@@ -17,7 +18,7 @@ use tokio::time::{sleep, timeout};
 use tonic::transport::{Channel, Endpoint};
 
 use super::{Cluster, Layout, Store};
-use crate::line::{Line, proxy};
+use crate::line::{Line, Way, proxy};
 use crate::{PATIENCE, plugin};
 
 /// The pause before a refused request is repeated.
@@ -49,9 +50,14 @@ pub struct SlowCluster {
     pub cluster: Cluster,
     /// Each process's lines: to the others, and to the service.
     lines: BTreeMap<String, [Arc<Line>; 2]>,
+    ways: Ways,
     clients: BTreeMap<String, (Client, MembersClient<Channel>)>,
+    submitted: AtomicUsize,
     _services: (Option<Arc<Postgres>>, Option<Redis>),
 }
+
+/// By the process that calls, and the coordinator that it calls.
+type Ways = BTreeMap<(String, String), Arc<Way>>;
 
 /// Returns the loopback addresses in the line of a configuration that begins with `key`.
 fn addresses(config: &str, key: &str) -> Vec<String> {
@@ -66,7 +72,11 @@ fn addresses(config: &str, key: &str) -> Vec<String> {
 }
 
 /// Rewrites the configurations, so that each process reaches the coordinators and the service over its lines.
-fn reroute(folder: &Path, lines: &BTreeMap<String, [Arc<Line>; 2]>) -> anyhow::Result<()> {
+fn reroute(
+    folder: &Path,
+    lines: &BTreeMap<String, [Arc<Line>; 2]>,
+    ways: &mut Ways,
+) -> anyhow::Result<()> {
     let members = addresses(&fs::read_to_string(folder.join("c1/node.toml"))?, "members");
     for (name, [own, to_service]) in lines {
         let file = folder.join(name).join("node.toml");
@@ -74,6 +84,7 @@ fn reroute(folder: &Path, lines: &BTreeMap<String, [Arc<Line>; 2]>) -> anyhow::R
         for service in [addresses(&config, "url"), addresses(&config, "endpoint")].concat() {
             let instead = proxy(
                 Arc::clone(to_service),
+                Arc::default(),
                 Arc::default(),
                 vec![service.clone()],
             )?;
@@ -85,9 +96,10 @@ fn reroute(folder: &Path, lines: &BTreeMap<String, [Arc<Line>; 2]>) -> anyhow::R
                 true => Default::default(),
                 false => [own, far].map(Arc::clone),
             };
+            let way = ways.entry((name.clone(), other.clone())).or_default();
             config += &format!(
                 "{member:?} = {:?}\n",
-                proxy(near, far, vec![member.clone()])?
+                proxy(near, far, Arc::clone(way), vec![member.clone()])?
             );
         }
         fs::write(file, config)?;
@@ -130,7 +142,9 @@ impl SlowCluster {
             .map(|id| format!("c{id}"))
             .chain((1..=layout.workers).map(|id| format!("w{id}")));
         let lines = names.map(|name| (name, Default::default())).collect();
-        let cluster = Cluster::start_over(layout, |folder| reroute(folder, &lines)).await?;
+        let mut ways = Ways::new();
+        let cluster =
+            Cluster::start_over(layout, |folder| reroute(folder, &lines, &mut ways)).await?;
         cluster.upload(lenient_plugin()?).await?;
         let mut clients = BTreeMap::new();
         for name in cluster.coordinators() {
@@ -146,7 +160,9 @@ impl SlowCluster {
         Ok(Self {
             cluster,
             lines,
+            ways,
             clients,
+            submitted: AtomicUsize::new(0),
             _services: (postgres, redis),
         })
     }
@@ -167,6 +183,46 @@ impl SlowCluster {
             Part::Rate => own.state().megabits = amount,
             Part::Names => faults.slow_lookups(time)?,
             Part::Store | Part::Postgres | Part::Redis => to_service.state().round_trip = time,
+        }
+        Ok(())
+    }
+
+    /// Cuts a process's way to a coordinator, or mends it. Connections that were cut stay silent.
+    pub fn cut(&self, caller: &str, coordinator: &str, is_cut: bool) {
+        let way = &self.ways[&(caller.to_owned(), coordinator.to_owned())];
+        way.is_cut.send_replace(is_cut);
+    }
+
+    /// Makes a coordinator's address lead to another one, and closes the connections to it. `None` makes the address
+    /// right again, but leaves the connections where they are.
+    ///
+    /// # Errors
+    /// When there is no such coordinator.
+    pub fn misdirect(&self, coordinator: &str, to: Option<&str>) -> anyhow::Result<()> {
+        let server = to.map(|name| self.cluster.server(name)).transpose()?;
+        for (_, way) in self.ways.iter().filter(|(key, _)| key.1 == coordinator) {
+            let mut detour = way.detour.lock().unwrap_or_else(PoisonError::into_inner);
+            *detour = server.and_then(|it| it.internal.clone());
+            if to.is_some() {
+                way.reset.notify_waiters();
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends all faults of disks, lines and ways.
+    ///
+    /// # Errors
+    /// When a disk cannot be healed.
+    pub fn heal(&self) -> anyhow::Result<()> {
+        for (caller, coordinator) in self.ways.keys() {
+            self.cut(caller, coordinator, false);
+        }
+        for name in self.lines.keys() {
+            self.misdirect(name, None)?;
+            self.slow(name, Part::Delay, 0)?;
+            self.slow(name, Part::Rate, 0)?;
+            self.cluster.server(name)?.faults()?.heal()?;
         }
         Ok(())
     }
@@ -200,7 +256,12 @@ impl SlowCluster {
         worker.stop(PATIENCE)?;
         let config = fs::read_to_string(worker.config())?;
         let members = addresses(&config, "coordinators");
-        let front = proxy(Arc::default(), Arc::default(), members.clone())?;
+        let front = proxy(
+            Arc::default(),
+            Arc::default(),
+            Arc::default(),
+            members.clone(),
+        )?;
         let (config, _) = config.split_once("[cluster.routes]").context("no routes")?;
         let config = config.replace(&format!("{members:?}"), &format!("[{front:?}]"));
         fs::write(
@@ -226,9 +287,55 @@ impl SlowCluster {
         newest
     }
 
-    /// Submits a task until it is acknowledged, and returns its id. With `padding` its input has so many more bytes, and
-    /// the plugin refuses it once it has all of them. That refusal may be the answer: then there is no id.
+    /// Runs a story, and also returns the leaders of that time in their order.
+    ///
+    /// # Errors
+    /// Those of the story.
+    pub async fn with_leaders<T>(
+        &self,
+        story: impl Future<Output = anyhow::Result<T>>,
+    ) -> anyhow::Result<(T, Vec<String>)> {
+        let mut reigns = BTreeMap::new();
+        let watch = async {
+            loop {
+                reigns.extend(self.reign().await);
+                sleep(Duration::from_secs(1)).await;
+            }
+        };
+        let seen = tokio::select! {
+            seen = story => seen?,
+            never = watch => never,
+        };
+        let mut leaders = Vec::from_iter(reigns.into_values());
+        leaders.dedup();
+        Ok((seen, leaders))
+    }
+
+    /// Returns a number that no earlier call has returned.
+    pub(super) fn next_number(&self) -> usize {
+        self.submitted.fetch_add(1, Ordering::Relaxed)
+    }
+
+    /// Submits a task until it is acknowledged. See [`Self::submit_once`].
     pub async fn submit(&self, gateway: &str, padding: usize) -> Option<String> {
+        loop {
+            match self.submit_once(gateway, padding).await {
+                Ok(task) => return task,
+                Err(_) => sleep(RETRY).await,
+            }
+        }
+    }
+
+    /// Submits a task, and returns its id. With `padding` its input has so many more bytes, and the plugin refuses it
+    /// once it has all of them. That refusal may be the answer: then there is no id.
+    ///
+    /// # Errors
+    /// When the submission is not acknowledged.
+    pub async fn submit_once(
+        &self,
+        gateway: &str,
+        padding: usize,
+    ) -> Result<Option<String>, aureole_client::Error> {
         let input = match padding {
             0 => json!({"x": 3}),
             _ => json!({"x": 3, "z": "z".repeat(padding)}),
@@ -238,19 +345,17 @@ impl SlowCluster {
             input,
             ..TaskRequest::default()
         };
-        loop {
-            match self.clients[gateway].0.submit(&request).await {
-                Ok(task) => return Some(task.id),
-                Err(error)
-                    if padding > 0
-                        && error
-                            .problem()
-                            .is_some_and(|it| it.code() == "input.invalid") =>
-                {
-                    return None;
-                }
-                Err(_) => sleep(RETRY).await,
+        match self.clients[gateway].0.submit(&request).await {
+            Ok(task) => Ok(Some(task.id)),
+            Err(error)
+                if padding > 0
+                    && error
+                        .problem()
+                        .is_some_and(|it| it.code() == "input.invalid") =>
+            {
+                Ok(None)
             }
+            Err(error) => Err(error),
         }
     }
 

@@ -29,6 +29,7 @@ mod midnight;
 mod network;
 mod object_store;
 mod outages;
+mod pairs;
 mod pauses;
 mod power;
 mod races;

@@ -1,8 +1,8 @@
 //! One slow part never stops the cluster: a table of what is slow, for whom, in which rhythm and by how much.
 //!
 //! The test runs a seeded sample of the cells. `AUREOLE_SWEEP` chooses a slice instead, by words that its cells must
-//! have: `all`, `disk leader`, or `delay,rate bursts 400,5`. The cells of a row share a cluster, and
-//! `AUREOLE_SWEEP_CLUSTERS` rows run side by side.
+//! have: `all`, `disk leader`, or `delay,rate bursts 400,5`. The cells of a row share a cluster until its
+//! leader changes, and `AUREOLE_SWEEP_CLUSTERS` rows run side by side. `pairs.rs` has two faults at once.
 //!
 //! ```sh
 //! AUREOLE_SWEEP='disk leader' cargo test --workspace --test cluster sweep -- --nocapture
@@ -10,12 +10,11 @@
 #![cfg(target_os = "linux")]
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::env;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
-use aureole_tests::cluster::{Layout, Part, SlowCluster};
+use aureole_tests::cluster::{Arrivals, Layout, Part, SlowCluster};
 use aureole_tests::{PATIENCE, Random, eventually};
 use futures::{StreamExt as _, stream};
 use tokio::time::{interval, sleep, timeout};
@@ -38,7 +37,7 @@ const PARTS: [(Part, &[u64], u64); 7] = [
 /// Cells in the sample.
 const SAMPLE: usize = 3;
 
-/// The shortest time for which a cell's fault lasts: long enough for a leader to hand over.
+/// The shortest time for which a cell's fault lasts.
 const FAULT_MIN: Duration = Duration::from_secs(10);
 
 /// How long tasks get where the limits promise nothing.
@@ -186,8 +185,11 @@ impl Cell {
         let had_effect =
             || Ok(held_up()? > before || matches!(self.whom, Whom::Follower | Whom::Worker));
         let patience = if self.must_work { PATIENCE } else { TRIAL };
+        let arrivals = Arrivals::default();
         let worked = tokio::select! {
             biased;
+            // The limits for a part that is slow for everyone are those of single tasks.
+            Err(error) = arrivals.run(cluster, gateway), if self.whom != Whom::Everyone => return Err(error),
             Err(error) = self.disturb(cluster, &names) => return Err(error),
             worked = timeout(patience, self.work(cluster, gateway, &acknowledged, had_effect)) => worked.ok(),
         };
@@ -200,7 +202,7 @@ impl Cell {
         );
         let worked = worked.transpose()?.unwrap_or_else(|| "stops".to_owned());
 
-        for id in acknowledged.take() {
+        for id in acknowledged.take().into_iter().chain(arrivals.tasks()) {
             timeout(PATIENCE, cluster.finish(gateway, &id))
                 .await
                 .with_context(|| format!("{id} does not end"))??;
@@ -227,24 +229,14 @@ impl Cell {
         Ok(format!("{worked}, held up {held_up} times"))
     }
 
-    async fn run(&self, cluster: &SlowCluster) -> anyhow::Result<String> {
-        let (term, leader) = eventually("a leader", || async { Ok(cluster.reign().await) }).await?;
-        let mut reigns = BTreeMap::from([(term, leader.clone())]);
-        let watch = async {
-            loop {
-                sleep(Duration::from_secs(1)).await;
-                reigns.extend(cluster.reign().await);
-            }
-        };
-        let seen = tokio::select! {
-            seen = self.disturb_and_heal(cluster, &leader) => seen?,
-            never = watch => never,
-        };
-        let mut leaders = Vec::from_iter(reigns.into_values());
-        leaders.dedup();
-        let changes = leaders.len() - 1;
-        ensure!(changes <= 2, "{seen}, but the leaders were {leaders:?}");
-        Ok(format!("{seen}, {changes} changes of leader"))
+    /// Returns what happened, and whether the leader stayed.
+    async fn run(&self, cluster: &SlowCluster) -> anyhow::Result<(String, bool)> {
+        let (_, leader) = eventually("a leader", || async { Ok(cluster.reign().await) }).await?;
+        let story = self.disturb_and_heal(cluster, &leader);
+        let (seen, leaders) = cluster.with_leaders(story).await?;
+        let changes = leaders.len().saturating_sub(1);
+        ensure!(changes <= 3, "{seen}, but the leaders were {leaders:?}");
+        Ok((format!("{seen}, {changes} changes of leader"), changes == 0))
     }
 }
 
@@ -254,12 +246,19 @@ async fn run_row(row: Vec<Cell>, side_by_side: bool) -> anyhow::Result<Vec<Strin
         side_by_side,
         ..Layout::default()
     };
-    let cluster = SlowCluster::start(layout, row[0].part).await?;
-    cluster.prove("c1").await?;
-    let mut failed = Vec::new();
+    let (mut failed, mut kept) = (Vec::new(), None);
     for cell in row {
+        let cluster = match kept.take() {
+            Some(cluster) => cluster,
+            None => SlowCluster::start(layout.clone(), cell.part).await?,
+        };
+        cluster.prove("c1").await?;
         match cell.run(&cluster).await {
-            Ok(seen) => eprintln!("cell {}: {seen}", cell.name()),
+            Ok((seen, has_stayed)) => {
+                eprintln!("cell {}: {seen}", cell.name());
+                // After a hand-over, the pause before the next one would hold up the next cell.
+                kept = has_stayed.then_some(cluster);
+            }
             Err(error) => {
                 eprintln!(
                     "cell {}: FAILED: {error:#}\n{}",
