@@ -11,21 +11,21 @@ use futures::stream::FuturesUnordered;
 
 use super::{SlowCluster, Store};
 
-/// The time between two submissions.
-const PACE: Duration = Duration::from_millis(500);
+/// The time between two submissions. A development build keeps up with it on a busy machine.
+const PACE: Duration = Duration::from_secs(1);
 
 /// Of so many submissions, one is large and one gets a proof. The plugin refuses the others, which costs little.
 const ROUND: usize = 4;
-
-/// A large input has about so many bytes: 4 Mbit/s, and twice that from the leader to two followers.
-const LARGE_BYTES: usize = 1_000_000;
 
 /// Each large input is longer than the last by this step, so that its blob can be found by its size.
 const SIZE_STEP: usize = 256;
 
 /// What has become of the submissions so far.
-#[derive(Debug, Default)]
-pub struct Arrivals(RefCell<Vec<Answer>>);
+#[derive(Debug)]
+pub struct Arrivals {
+    large_bytes: usize,
+    answers: RefCell<Vec<Answer>>,
+}
 
 #[derive(Debug)]
 struct Answer {
@@ -44,7 +44,23 @@ fn has_file(folder: &Path, levels: u8, test: &impl Fn(&fs::DirEntry) -> bool) ->
     })
 }
 
+impl Default for Arrivals {
+    /// Large inputs take a gateway's second connection, and 1.6 Mbit/s from the leader to two followers.
+    fn default() -> Self {
+        Self::with_large(400_000)
+    }
+}
+
 impl Arrivals {
+    /// Traffic whose large inputs have about so many bytes.
+    #[must_use]
+    pub fn with_large(large_bytes: usize) -> Self {
+        Self {
+            large_bytes,
+            answers: RefCell::default(),
+        }
+    }
+
     /// Submits through a gateway until the future is dropped.
     ///
     /// # Errors
@@ -61,20 +77,20 @@ impl Arrivals {
 
     async fn one(&self, slowed: &SlowCluster, gateway: &str, number: usize) -> anyhow::Result<()> {
         let padding = match number % ROUND {
-            0 => LARGE_BYTES + number / ROUND * SIZE_STEP,
+            0 => self.large_bytes + number / ROUND * SIZE_STEP,
             1 => 0,
             _ => 1,
         };
         let (sent, cluster) = (Instant::now(), &slowed.cluster);
         let answer = slowed.submit_once(gateway, padding).await;
         let (is_accepted, task) = (answer.is_ok(), answer.ok().flatten());
-        self.0.borrow_mut().push(Answer {
+        self.answers.borrow_mut().push(Answer {
             sent,
             took: sent.elapsed(),
             is_accepted,
             task: task.clone(),
         });
-        if !is_accepted || padding < LARGE_BYTES {
+        if !is_accepted || padding < self.large_bytes {
             return Ok(());
         }
         let names = cluster.coordinators();
@@ -106,11 +122,11 @@ impl Arrivals {
         Ok(())
     }
 
-    /// Returns the last task of ten submissions in a row that were sent after a moment and accepted in time.
+    /// Returns the last task of eight submissions in a row that were sent after a moment and accepted in time.
     #[must_use]
     pub fn flow_since(&self, since: Instant, in_time: Duration) -> Option<String> {
-        let answers = self.0.borrow();
-        let last = answers.last_chunk::<10>()?;
+        let answers = self.answers.borrow();
+        let last = answers.last_chunk::<8>()?;
         let is_good = |it: &Answer| it.is_accepted && it.took < in_time && it.sent >= since;
         let task = last.iter().rev().find_map(|it| it.task.clone());
         task.filter(|_| last.iter().all(is_good))
@@ -119,13 +135,18 @@ impl Arrivals {
     /// Returns the tasks that were acknowledged.
     #[must_use]
     pub fn tasks(&self) -> Vec<String> {
-        Vec::from_iter(self.0.borrow().iter().filter_map(|it| it.task.clone()))
+        Vec::from_iter(
+            self.answers
+                .borrow()
+                .iter()
+                .filter_map(|it| it.task.clone()),
+        )
     }
 
     /// Returns how many submissions were accepted, and how many were answered.
     #[must_use]
     pub fn tally(&self) -> (usize, usize) {
-        let answers = self.0.borrow();
+        let answers = self.answers.borrow();
         let accepted = answers.iter().filter(|it| it.is_accepted);
         (accepted.count(), answers.len())
     }

@@ -23,7 +23,7 @@ use tokio::time::{sleep, timeout};
 /// Work must flow again within this time.
 const RECOVERY: Duration = Duration::from_secs(90);
 
-/// Work flows if ten submissions in a row are accepted this fast.
+/// Work flows if eight submissions in a row are accepted this fast.
 const QUICK: Duration = Duration::from_secs(4);
 
 /// How long a fault lasts that ends by itself. Work that flows earlier shows nothing yet.
@@ -60,9 +60,9 @@ const FAULTS: [Fault; 20] = [
     Slow(FOLLOWER, Part::Disk, 2000),
     Slow(LEADER, Part::Delay, 1000),
     Slow(FOLLOWER, Part::Delay, 1000),
-    Slow(LEADER, Part::Rate, 3),
+    Slow(LEADER, Part::Rate, 1),
     Slow(FOLLOWER, Part::Rate, 1),
-    Slow("w1", Part::Rate, 5),
+    Slow("w1", Part::Rate, 2),
     Stalls(&[FOLLOWER, OTHER]),
     Stalls(&[LEADER]),
     Cut(&["w1", "w2"], LEADER),
@@ -244,7 +244,7 @@ async fn a_leader_behind_a_throttled_line_hands_over() -> anyhow::Result<()> {
     let slowed = cluster(false).await?;
     // Heartbeats still pass in time. On a slower line they do not, and the followers elect another leader.
     slowed.slow(LEADER, Part::Rate, 8)?;
-    let arrivals = Arrivals::default();
+    let arrivals = Arrivals::with_large(2_000_000);
     tokio::select! {
         Err(error) = arrivals.run(&slowed, OTHER) => Err(error),
         named = names(&slowed, "member 1 handed over") => named,
