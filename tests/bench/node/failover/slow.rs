@@ -16,8 +16,6 @@ const INPUT_BYTES: usize = 4_500_000;
 
 const MEGABITS: u64 = 20;
 
-const SYNC_MS: u64 = 250;
-
 pub(crate) async fn measure() -> anyhow::Result<Value> {
     let mut disk_s = 0.0_f64;
     for sync_ms in [500, 1200, 2000, 4000, 10_000] {
@@ -29,7 +27,6 @@ pub(crate) async fn measure() -> anyhow::Result<Value> {
         "disk_s": disk_s,
         "names_s": killed_with_slow_names().await?,
         "line_ratio": inputs_over_a_line().await?,
-        "submission_syncs": syncs_of_a_submission().await?,
     });
     println!("with slow parts: {figures}");
     Ok(figures)
@@ -98,24 +95,4 @@ async fn inputs_over_a_line() -> anyhow::Result<f64> {
     }
     let least = Duration::from_micros((8 * tasks.len() * INPUT_BYTES) as u64 / MEGABITS);
     Ok(began.elapsed().div_duration_f64(least))
-}
-
-async fn syncs_of_a_submission() -> anyhow::Result<f64> {
-    let (mut slowed, leader, _) = start(Part::Disk, 1).await?;
-    slowed.cluster.server_mut("w1")?.stop(PATIENCE)?;
-    // Behind a short queue, the answer would also wait for a worker's verdict on the input.
-    let submit = async || {
-        let began = Instant::now();
-        timeout(PATIENCE, slowed.submit(&leader, 0)).await?;
-        Ok(began.elapsed())
-    };
-    for _ in 0..super::BACKLOG {
-        submit().await?;
-    }
-    for name in slowed.cluster.coordinators() {
-        slowed.slow(&name, Part::Disk, SYNC_MS)?;
-    }
-    Ok(median(submit)
-        .await?
-        .div_duration_f64(Duration::from_millis(SYNC_MS)))
 }

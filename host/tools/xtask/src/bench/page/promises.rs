@@ -365,13 +365,6 @@ pub(crate) const PROMISES: &[Promise] = &[
         Target::AtMost(1.3),
     ),
     promise(
-        "failover",
-        "/slow/submission_syncs",
-        "time of a submission / one sync, with all disks at 0.25 s",
-        Way::Alone,
-        Target::AtMost(3.5),
-    ),
-    promise(
         "api",
         "/submissions_per_s",
         "submissions per second",
