@@ -12,6 +12,7 @@ use std::fmt;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::SystemTime;
 
 use anyhow::{Context as _, bail, ensure};
 use aureole_build::{
@@ -107,8 +108,48 @@ fn first_party(cargo: &Workspace) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Everything that a fixture is made from, besides this program and the registry's crates.
+const FIXTURE_SOURCES: [&str; 6] = [
+    "tests/fixtures",
+    "plugins",
+    "wit",
+    "Cargo.toml",
+    "Cargo.lock",
+    "rust-toolchain.toml",
+];
+
+/// Cargo keeps only one build of a `cdylib`, so it would compile a fixture for two fields twice at each run.
+/// This does not call it while no source has changed.
 fn fixtures(cargo: &Workspace, without: &[&str]) -> anyhow::Result<()> {
-    build(cargo, "tests/fixtures", "target/plugins/fixtures", without)
+    let sources = FIXTURE_SOURCES.map(|path| cargo.root().join(path));
+    let mut changed = last_change(&std::env::current_exe()?)?;
+    for path in &sources {
+        changed = changed.max(last_change(path)?);
+    }
+    let out = "target/plugins/fixtures";
+    let (stamp, now) = (
+        cargo.root().join(out).join(".built-from"),
+        format!("{changed:?} without {without:?}"),
+    );
+    if fs::read_to_string(&stamp).is_ok_and(|before| before == now) {
+        return Ok(());
+    }
+    // A build that is interrupted may have replaced some of the files.
+    let _ = fs::remove_file(&stamp);
+    build(cargo, "tests/fixtures", out, without)?;
+    Ok(fs::write(stamp, now)?)
+}
+
+/// When a file, or anything in a folder, was last changed. A folder's own time shows removals.
+fn last_change(path: &Path) -> std::io::Result<SystemTime> {
+    let about = fs::symlink_metadata(path)?;
+    let mut last = about.modified()?;
+    if about.is_dir() && !path.ends_with("target") {
+        for entry in fs::read_dir(path)? {
+            last = last.max(last_change(&entry?.path())?);
+        }
+    }
+    Ok(last)
 }
 
 /// The fixtures for halo2-axiom, which take minutes to compile. No suite that gates a change needs them.
