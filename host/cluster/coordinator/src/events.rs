@@ -1,11 +1,11 @@
 //! Notifies waiting tasks of changes. Notifications may be missed; then the task reads the state.
 
 use aureole_ledger::commands::{
-    CancelTask, ExpireLease, ExpireTask, FailAttempt, LeaseTask, OutgrowWorker, RefuseTask,
-    RegisterWeighed, SubmitTask,
+    CancelTask, ExpireLease, ExpireTask, FailAttempt, LeaseTask, OutgrowWorker, RecordAct,
+    RefuseTask, RegisterWeighed, SubmitTask,
 };
 use aureole_ledger::{
-    CircuitId, Command, Completion, Digest, Outcome, Stage, State, TaskId, TaskKind,
+    Act, CircuitId, Command, Completion, Digest, Outcome, Stage, State, TaskId, TaskKind,
 };
 
 /// Something changed.
@@ -71,6 +71,16 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         }
         Command::SignPlugin(sign) => vec![Event::PluginChanged(sign.component)],
         Command::SharePlugin(share) => vec![Event::PluginChanged(share.component)],
+        // Either may have taken leases from revoked workers.
+        Command::RecordAct(RecordAct {
+            act: Act::CertificateRevoked { .. },
+            ..
+        }) => vec![Event::Replaced],
+        Command::NoteWorker(note) => {
+            let certificate = note.certificate.as_ref();
+            let revocation = certificate.and_then(|it| state.revocation_list().covering(it));
+            Vec::from_iter(revocation.map(|_| Event::Replaced))
+        }
         // No task waits for these changes; a forgotten task has no record to read.
         Command::RenewLeases { .. }
         | Command::ForgetTasks { .. }

@@ -413,6 +413,10 @@ pub fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
         Act::MemberRemoved { member } => (Some(member.to_string()), "removed".to_owned()),
         Act::LeaderMoved { member } => (Some(member.to_string()), "made the leader".to_owned()),
         Act::CertificateSigned { name } => (Some(name.clone()), "for a join token".to_owned()),
+        Act::CertificateRevoked { what, name } => {
+            let detail = format!("revoked {name}");
+            (Some(what.to_string()), detail.trim_end().to_owned())
+        }
         Act::BlobsCollected {
             blobs,
             bytes,

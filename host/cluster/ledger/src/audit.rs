@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits::{AUDIT_KEPT, AUDIT_WAITING_MAX};
 use crate::{
-    ArchiveMark, Digest, KeyId, Millis, PluginSettings, Quotas, Role, TenantId, Visibility,
-    WorkerId,
+    ArchiveMark, Digest, KeyId, Millis, PluginSettings, Quotas, Revoked, Role, TenantId,
+    Visibility, WorkerId,
 };
 
 /// One act.
@@ -118,6 +118,13 @@ pub enum Act {
         /// The new settings.
         settings: PluginSettings,
     },
+    /// A certificate or a join token was revoked. Recording the act is what makes the change.
+    CertificateRevoked {
+        /// The certificate or the token.
+        what: Revoked,
+        /// The name in the certificate; empty for a token, or if it is unknown.
+        name: String,
+    },
 }
 
 /// The newest acts, up to the ledger's limit, and the acts that are not archived yet.
@@ -207,6 +214,7 @@ impl Act {
             Self::BlobsCollected { .. } => "blobs_collected",
             Self::ArchiveAccepted { .. } => "archive_accepted",
             Self::PluginConfigured { .. } => "plugin_configured",
+            Self::CertificateRevoked { .. } => "certificate_revoked",
         }
     }
 }

@@ -21,7 +21,7 @@ const STATE_MAGIC: [u8; 8] = *b"AURLEDGR";
 /// The version of the state's layout, written after the magic word. Each level has its own version,
 /// even if it appends no field. A new enum variant may appear anywhere in the state, so an older
 /// build must refuse the state by its version before it decodes the body.
-const STATE_VERSION: u16 = 18;
+const STATE_VERSION: u16 = 19;
 
 /// The difference between a state's version and its level.
 const VERSIONS_BEFORE_LEVELS: u16 = 7;
@@ -39,16 +39,17 @@ const _: () = assert!(
 /// version writes for empty values. `None` for an unsupported version.
 const fn lacking(version: u16) -> Option<&'static [u8]> {
     match version {
-        LEVEL_0_VERSION => Some(&[0; 19]),
-        8 | 9 => Some(&[0; 17]),
-        10 => Some(&[0; 16]),
-        11 => Some(&[0; 15]),
-        12 => Some(&[0; 13]),
-        13 => Some(&[0; 12]),
-        14 => Some(&[0; 9]),
-        15 => Some(&[0; 8]),
-        16 => Some(&[0; 5]),
-        17 => Some(&[0; 2]),
+        LEVEL_0_VERSION => Some(&[0; 22]),
+        8 | 9 => Some(&[0; 20]),
+        10 => Some(&[0; 19]),
+        11 => Some(&[0; 18]),
+        12 => Some(&[0; 16]),
+        13 => Some(&[0; 15]),
+        14 => Some(&[0; 12]),
+        15 => Some(&[0; 11]),
+        16 => Some(&[0; 8]),
+        17 => Some(&[0; 5]),
+        18 => Some(&[0; 3]),
         STATE_VERSION => Some(&[]),
         _ => None,
     }

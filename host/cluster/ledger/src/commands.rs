@@ -13,6 +13,7 @@
 
 mod attempts;
 mod ceremony;
+mod certificates;
 mod charges;
 mod circuits;
 mod claims;
@@ -40,6 +41,7 @@ pub use self::attempts::{
     Acceptance, AttemptRef, CompleteTask, Completion, LeaseTask, RenewLeases,
 };
 pub use self::ceremony::{KeepCeremony, KeepParams};
+pub use self::certificates::NoteWorker;
 pub use self::circuits::{RegisterCircuit, RegisterWeighed};
 pub use self::claims::{RecordClaim, SharedService};
 pub use self::cluster::{ArchiveActs, MarkArchive, RaiseLevel, RecordAct};
@@ -194,6 +196,9 @@ commands! {
         ConfigurePlugin at now,
         UseCircuit at now,
         OfferKey at now,
+    ]
+    level 12: [
+        NoteWorker at now,
     ]
 }
 

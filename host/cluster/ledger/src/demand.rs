@@ -267,7 +267,7 @@ impl<'a> Demand<'a> {
     }
 
     fn able<'w>(&self, state: &State, workers: &'w [WorkerView]) -> Vec<&'w WorkerView> {
-        let trusted = |view: &&WorkerView| !state.distrust(&view.id).is_quarantined();
+        let trusted = |view: &&WorkerView| state.trusts(&view.id);
         let able = workers.iter().filter(|view| self.fits(view));
         able.filter(trusted).collect()
     }

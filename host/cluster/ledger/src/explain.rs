@@ -300,7 +300,7 @@ fn able_worker(
     demand: &Demand<'_>,
     workers: &[WorkerView],
 ) -> Wait {
-    let joined = |view: &&WorkerView| !view.draining && !state.distrust(&view.id).is_quarantined();
+    let joined = |view: &&WorkerView| !view.draining && state.trusts(&view.id);
     let joined = workers.iter().filter(joined);
     let lacks: BTreeSet<UnmetRequirement> = joined
         .filter_map(|view| demand.obstacle(view, task))

@@ -105,6 +105,24 @@ fixed_bytes! {
     Signer, 32, "ed25519:"
 }
 
+fixed_bytes! {
+    /// A certificate: `crt_` and the first 16 hexadecimal digits of the SHA-256 of its public key. A digest of the
+    /// whole certificate would not do, because its holder can change the bytes of the signature.
+    CertificateId, 8, "crt_"
+}
+
+fixed_bytes! {
+    /// A join token: the first 16 hexadecimal digits of the SHA-256 of its text.
+    TokenId, 8, ""
+}
+
+// === impl TokenId ===
+
+impl TokenId {
+    /// What stands before a token's id in the trail.
+    pub const ACTOR: &str = "join-token:";
+}
+
 // === impl TaskId ===
 
 impl TaskId {

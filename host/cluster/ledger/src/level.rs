@@ -4,13 +4,13 @@
 //! version supports commands up to a level, and the cluster has the lowest level of its members
 //! when it was last raised. Commands above the cluster's level are never proposed.
 
-use crate::{Act, ArchiveMark, PluginSettings, State};
+use crate::{Act, ArchiveMark, PluginSettings, REVOCATION_LEVEL, State};
 
 /// The level of this build. It rises with a release that adds a command, an act or another variant
 /// inside a command, or a field of the state, or that changes what a command does. The first
 /// release has 2. A new cluster has 0 until all its members have told the leader their build's
 /// level.
-pub const LEVEL: u32 = 11;
+pub const LEVEL: u32 = 12;
 
 // === impl ArchiveMark ===
 
@@ -39,6 +39,7 @@ impl Act {
             | Self::BlobsCollected { .. } => 0,
             Self::ArchiveAccepted { .. } => ArchiveMark::LEVEL,
             Self::PluginConfigured { .. } => PluginSettings::LEVEL,
+            Self::CertificateRevoked { .. } => REVOCATION_LEVEL,
         }
     }
 }

@@ -10,6 +10,7 @@ mod audit;
 mod backlog;
 mod bill;
 mod ceiling;
+mod certificate;
 mod circuit;
 mod codec;
 pub mod commands;
@@ -44,6 +45,9 @@ pub use aureole_receipts::Salt;
 pub use backlog::{Backlog, QueueDepth};
 pub use bill::{BILL_LEVEL, BillKey, BillTotals, DAY_MS};
 pub use ceiling::Ceiling;
+pub use certificate::{
+    CertificateFacts, CertificateOrigin, REVOCATION_LEVEL, RevocationList, Revoked,
+};
 pub use circuit::{CircuitFacts, CircuitRecord, CircuitState};
 pub use codec::{CommandError, StateError};
 pub use commands::{Acceptance, AttemptRef, Command, Completion, Expiry, Idempotency};
@@ -51,7 +55,8 @@ pub use demand::{PluginBackends, UnmetRequirement, has_second_worker, is_workers
 pub use estimate::{Basis, Estimate, Measured, MemoryNeed, ProvingSpeed, speedup};
 pub use explain::{Explanation, Position, Wait, admit, explain};
 pub use ids::{
-    ArchiveId, CircuitId, Digest, IdError, KeyId, Millis, Signer, TaskId, WebhookId, WorkerId,
+    ArchiveId, CertificateId, CircuitId, Digest, IdError, KeyId, Millis, Signer, TaskId, TokenId,
+    WebhookId, WorkerId,
 };
 pub use key::KeyRecord;
 pub use level::LEVEL;

@@ -371,3 +371,15 @@ pub const CLAIMS_KEPT: usize = 256;
 /// A proof begins with an unconfirmed key only while its tenant runs fewer attempts. Its result waits with its lease,
 /// so this bounds those leases. A busier tenant keeps its workers occupied anyway.
 pub const EARLY_ATTEMPTS_MAX: u64 = 32;
+
+/// Revoked certificates and tokens, of nine bytes each. They stay for good, because a renewal keeps its id.
+pub const REVOKED_MAX: u64 = 100_000;
+
+/// Workers' names whose certificates are remembered: twice the workers that may be connected.
+pub const NOTED_WORKERS_MAX: usize = 4_096;
+
+/// Certificates that are remembered for one worker's name. An operator replaces about one a year.
+pub const CERTIFICATES_OF_WORKER_MAX: usize = 4;
+
+/// How far the trail's time of a signature may be from the certificate's own, which another clock gave.
+pub const SIGNING_SKEW_MS: u64 = 3_600_000;

@@ -149,6 +149,8 @@ pub enum Outcome {
     CircuitUsed,
     /// The circuit's proofs may begin.
     KeyOffered,
+    /// The worker's certificate is recorded.
+    WorkerNoted,
 }
 
 /// A leaf that a command appended to the log of proofs.

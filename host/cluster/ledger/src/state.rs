@@ -36,6 +36,7 @@ use self::spent::SpentKeys;
 pub(crate) use self::tenants::Names;
 use crate::audit::AuditTrail;
 use crate::bill::Bills;
+use crate::certificate::Certificates;
 use crate::commands::{LogBranch, OfferKey, SharedService};
 use crate::{
     ArchiveMark, AttemptRef, CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest, KeyId,
@@ -125,6 +126,8 @@ pub(crate) struct Facts {
     pub(crate) offers: BTreeMap<CircuitId, OfferKey>,
     /// The tenants that may read circuits without seeing their plugins.
     pub(crate) readers: readers::Readers,
+    /// Revoked certificates, and the certificates of workers.
+    pub(crate) certificates: Certificates,
 }
 
 /// A ceremony's public parameters, for circuits of up to 2^k rows.

@@ -159,6 +159,10 @@ impl LeaseTask {
             return Ok(Outcome::Leased);
         }
         state.check_trusted(&self.worker)?;
+        // The lease was planned just before the revocation. The task waits, but not for this worker.
+        if state.is_shut_out(&self.worker) {
+            return Err(Refusal::NotWaiting(id));
+        }
         let current = task.attempt;
         if self.speculative && task.lease().is_some() {
             if task.lease().is_some_and(is_own) || !task.may_be_doubled() {

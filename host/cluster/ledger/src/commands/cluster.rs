@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::tenants::check_actor;
 use super::{Step, WeighCircuit, within};
 use crate::limits::SUBJECT_BYTES_MAX;
-use crate::{Act, ArchiveMark, Millis, Outcome, State, TenantId};
+use crate::{Act, ArchiveMark, Millis, Outcome, REVOCATION_LEVEL, State, TenantId};
 
 /// Records an administrative act that was done outside the ledger: to members, disks or
 /// certificates. A sender that missed the answer repeats the command with the same time, and the
@@ -50,11 +50,14 @@ impl RecordAct {
         check_actor(&self.actor)?;
         let subject = match &self.act {
             Act::MemberAdded { address, .. } => address.len(),
-            Act::CertificateSigned { name } => name.len(),
+            Act::CertificateSigned { name } | Act::CertificateRevoked { name, .. } => name.len(),
             _ => 0,
         };
         let max = SUBJECT_BYTES_MAX as u64;
         within("bytes of an audit entry's subject", subject as u64, max)?;
+        if let Act::CertificateRevoked { what, .. } = self.act {
+            state.revoke(what, self.at)?;
+        }
         let facts = state.facts_mut();
         if !facts.trail.has(self.at, &self.actor, &self.act) {
             // Acts on the cluster belong to no single tenant, so the default tenant, which always
@@ -103,6 +106,7 @@ impl RaiseLevel {
         if facts.level < crate::BILL_LEVEL && self.level >= crate::BILL_LEVEL {
             facts.bills.since = facts.time;
         }
+        let could_revoke = facts.level >= REVOCATION_LEVEL;
         let had_spares = facts.level >= WeighCircuit::LEVEL;
         facts.level = self.level.max(facts.level);
         if !had_spares && state.has_spares() {
@@ -110,6 +114,9 @@ impl RaiseLevel {
         }
         if !had_readers && state.has_readers() {
             state.find_readers();
+        }
+        if !could_revoke && state.level() >= REVOCATION_LEVEL {
+            state.find_early_tokens();
         }
         Ok(Outcome::LevelRaised)
     }

@@ -13,6 +13,7 @@ mod abilities;
 mod attempts;
 mod backlog;
 mod bills;
+mod certificates;
 mod charges;
 mod circuits;
 mod claims;

@@ -1,0 +1,162 @@
+//! The certificates of the cluster's processes: which are revoked, and which workers have used them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::limits::SIGNING_SKEW_MS;
+use crate::{CertificateId, Millis, State, TokenId, WorkerId};
+
+/// The level that introduced revocations.
+pub const REVOCATION_LEVEL: u32 = 12;
+
+/// What a certificate says about itself, after TLS has verified it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CertificateFacts {
+    /// Its id, which its renewals keep.
+    pub id: CertificateId,
+    /// Its name, `aureole://CLUSTER/ROLE/PROCESS`.
+    pub name: String,
+    /// How its holder got it.
+    pub origin: CertificateOrigin,
+    /// When it was signed.
+    pub signed_at: Millis,
+    /// When it expires.
+    pub expires_at: Millis,
+    /// The authority that signed it.
+    pub authority: CertificateId,
+}
+
+/// How a process got its first certificate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum CertificateOrigin {
+    /// Releases up to 0.1.3 did not write it into the certificate.
+    Unstated,
+    /// An operator made it with the authority's key.
+    Operator,
+    /// A coordinator signed it for this join token.
+    Token(TokenId),
+}
+
+/// What an operator can revoke.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Revoked {
+    /// A certificate with its copies and renewals.
+    Certificate(CertificateId),
+    /// A join token, and every certificate that it gave.
+    Token(TokenId),
+}
+
+/// The certificates with which workers have joined under one name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct WorkerCertificates {
+    /// Oldest first.
+    pub(crate) used: Vec<CertificateFacts>,
+    /// Whether the newest worker showed none, because it runs inside a coordinator's process.
+    pub(crate) is_local: bool,
+    /// When the record last changed.
+    pub(crate) noted_at: Millis,
+}
+
+/// All that is needed to say whether a certificate is revoked.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevocationList {
+    /// An entry is never removed.
+    pub(crate) revoked: BTreeSet<Revoked>,
+    /// When a token got a certificate of each name, as the trail said when the cluster reached this level.
+    pub(crate) early_tokens: BTreeMap<String, Vec<(Millis, TokenId)>>,
+}
+
+/// The replicated facts about certificates.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Certificates {
+    pub(crate) revocations: RevocationList,
+    pub(crate) workers: BTreeMap<WorkerId, WorkerCertificates>,
+}
+
+// === impl Revoked ===
+
+impl fmt::Display for Revoked {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Certificate(id) => write!(f, "{id}"),
+            Self::Token(id) => write!(f, "{}{id}", TokenId::ACTOR),
+        }
+    }
+}
+
+// === impl WorkerCertificates ===
+
+impl WorkerCertificates {
+    pub(crate) fn current(&self) -> Option<&CertificateFacts> {
+        self.used.last().filter(|_| !self.is_local)
+    }
+}
+
+// === impl RevocationList ===
+
+impl RevocationList {
+    /// Returns the join token that gave a certificate, if one did.
+    pub fn token_of(&self, certificate: &CertificateFacts) -> Option<TokenId> {
+        match certificate.origin {
+            CertificateOrigin::Token(token) => Some(token),
+            CertificateOrigin::Operator => None,
+            CertificateOrigin::Unstated => {
+                // A token's holder chooses its name, so the time must match too.
+                let signed = self.early_tokens.get(&certificate.name)?.iter();
+                let apart = signed.map(|(at, token)| (at.abs_diff(certificate.signed_at), *token));
+                let (apart, token) = apart.min()?;
+                (apart <= SIGNING_SKEW_MS).then_some(token)
+            }
+        }
+    }
+
+    /// Says whether an operator has revoked exactly this.
+    pub fn contains(&self, what: Revoked) -> bool {
+        self.revoked.contains(&what)
+    }
+
+    /// Returns the revocation that covers a certificate: its own, or its token's.
+    pub fn covering(&self, certificate: &CertificateFacts) -> Option<Revoked> {
+        let token = self.token_of(certificate).map(Revoked::Token);
+        let mut both = std::iter::once(Revoked::Certificate(certificate.id)).chain(token);
+        both.find(|it| self.contains(*it))
+    }
+
+    /// Returns every revocation.
+    pub fn all(&self) -> impl Iterator<Item = Revoked> {
+        self.revoked.iter().copied()
+    }
+}
+
+// === impl State ===
+
+impl State {
+    /// Returns the revoked certificates and tokens.
+    pub const fn revocation_list(&self) -> &RevocationList {
+        &self.facts().certificates.revocations
+    }
+
+    /// Returns the certificate with which a worker of this name joined last.
+    pub fn certificate_of(&self, worker: &WorkerId) -> Option<&CertificateFacts> {
+        self.facts().certificates.workers.get(worker)?.current()
+    }
+
+    /// Returns each worker's name with each certificate that was used under it.
+    pub fn worker_certificates(&self) -> impl Iterator<Item = (&WorkerId, &CertificateFacts)> {
+        let workers = self.facts().certificates.workers.iter();
+        workers.flat_map(|(worker, record)| record.used.iter().map(move |it| (worker, it)))
+    }
+
+    /// Says whether the worker of this name has a revoked certificate.
+    pub(crate) fn is_shut_out(&self, worker: &WorkerId) -> bool {
+        self.certificate_of(worker)
+            .is_some_and(|it| self.revocation_list().covering(it).is_some())
+    }
+
+    /// Says whether a worker may get leases: it is neither in quarantine nor revoked.
+    pub(crate) fn trusts(&self, worker: &WorkerId) -> bool {
+        !self.distrust(worker).is_quarantined() && !self.is_shut_out(worker)
+    }
+}
