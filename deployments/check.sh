@@ -220,6 +220,8 @@ helm_() {
     compare "more configuration" "--set coordinator.config.archive.buffer_tasks=50000 \
         --set coordinator.config.archive\\\\.keep_states.failed=30d --set gateway.config.access.key_rate=100 \
         --set gateway.config.http.idle_ms=90000 --set worker.config.worker.slots=2 --set worker.config.log.filter=debug"
+    compare "HTTPS" "--set gateway.tlsSecret=api"
+    check "helm: only the gateways' probe uses it" test "$(grep -c 'scheme: HTTPS' "$work/with-values.yaml")" -eq 1
     compare "other origins" "--set gateway.origins={https://app.example}"
     check "helm: the gateways allow them" grep -qF 'origins = ["https://app.example"]' "$work/with-values.yaml"
     compare "a long grace period" "--set worker.graceSeconds=7200"
@@ -358,6 +360,11 @@ bootstrap_compose() {
     find "$work/volumes/coordinator-2" -mindepth 1 -delete
     check "bootstrap/compose: a lost volume is refilled" compose_init "$bin" "" refill coordinator-2
     check "bootstrap/compose: all coordinators have the last URL" has_store s3://bucket/two
+    check "bootstrap/compose: HTTPS is turned on" compose_init "$bin" "" https proofs.example
+    find "$work/volumes/gateway-2" -mindepth 1 -delete
+    check "bootstrap/compose: a gateway's volume is refilled" compose_init "$bin" "" refill gateway-2
+    check "bootstrap/compose: it serves HTTPS again" sh -c "cd $work/volumes/gateway-2 && grep -x 'tls = true' node.toml \
+        && openssl x509 -in tls/api.pem -noout -ext subjectAltName | grep -F proofs.example"
 }
 
 bootstrap() {

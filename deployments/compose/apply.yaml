@@ -14,7 +14,8 @@ services:
     depends_on: {gateway-1: {condition: service_started}}
     command: [apply, /apply/cluster.toml, --wait, 10m]
     environment:
-      AUREOLE_URL: http://gateway-1:8080
+      AUREOLE_URL: ${AUREOLE_SCHEME:-http}://gateway-1:8080
+      AUREOLE_CA_FILE: /admin/ca.pem
       AUREOLE_KEY_FILE: /admin/admin.key
       AUREOLE_PLAIN_HTTP: ${AUREOLE_PLAIN_HTTP:-}
       DOCKER_CONFIG: /apply/.docker

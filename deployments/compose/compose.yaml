@@ -35,24 +35,8 @@ x-process: &process
   # A worker's drain_ms is 20 s; the rest is for the processes that prove to end.
   stop_grace_period: 40s
 
-x-serves-rest: &serves-rest
-  # Ready while a leader answers. The image has no curl, and no key.
-  healthcheck:
-    test:
-      - CMD
-      - bash
-      - -c
-      - >-
-        exec 3<> /dev/tcp/127.0.0.1/8080;
-        printf 'GET /health/ready HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n' >&3;
-        read -r answer <&3; [[ $$answer = *' 200 '* ]]
-    interval: 10s
-    timeout: 8s
-    retries: 3
-    start_period: 60s
-
-x-proves: &proves
-  # Ready once the worker has joined a leader. Uses the metrics port, the worker's only port.
+x-probed: &probed
+  # Ready while a leader answers. It asks the metrics port, which never has TLS, and the image has no curl.
   healthcheck:
     test:
       - CMD
@@ -96,7 +80,7 @@ services:
       - grafana-secret:/cluster/services/grafana
 
   coordinator-1: &coordinator
-    <<: [*process, *serves-rest]
+    <<: [*process, *probed]
     depends_on: &founded {init: {condition: service_completed_successfully}}
     volumes: ["coordinator-1:/var/lib/aureole"]
   coordinator-2:
@@ -108,7 +92,7 @@ services:
 
   # The gateways. By default they listen on the loopback interface.
   gateway-1: &gateway
-    <<: [*process, *serves-rest]
+    <<: [*process, *probed]
     depends_on: *founded
     environment:
       <<: *environment
@@ -126,7 +110,7 @@ services:
   # Each of these two has one name and one volume. `container_name` makes compose refuse to scale them.
   worker-1:
     <<: &worker
-      <<: [*process, *proves]
+      <<: [*process, *probed]
       depends_on: *founded
       # Without a limit, each worker would offer most of the machine's memory.
       mem_limit: ${AUREOLE_WORKER_MEMORY:-4g}

@@ -6,6 +6,7 @@
 #   docker compose run --rm init                       `up` runs this first
 #   docker compose run --rm init set WHO KEY=VALUE...  changes keys of node.toml, such as log.filter=debug
 #   docker compose run --rm init unset WHO KEY...      removes keys or tables, so that their defaults hold
+#   docker compose run --rm init https HOST,...        turns the gateways' HTTPS on, with certificates for these hosts
 #   docker compose run --rm init renew PROCESS...      renews certificates, such as of gateway-1, worker-1 or admin
 #   docker compose run --rm init refill PROCESS        fills the empty volume of a process that lost its data
 #   docker compose run --rm init first-key             replaces the administrator's first key on all nodes
@@ -60,12 +61,12 @@ role() {
     esac
 }
 
-# certificate PROCESS
+# certificate PROCESS [HOST,...]: with hosts, also one for its API.
 certificate() {
     role=$(role "$1")
     out=$dir/$1/tls
     [ "$1" != admin ] || out=$dir/admin
-    aureole cluster certificate --dir "$dir" --role "$role" --name "$1" --out "$out"
+    aureole cluster certificate --dir "$dir" --role "$role" --name "$1" --out "$out" ${2:+--https "$1,$2"}
     owned "$1"
 }
 
@@ -87,7 +88,17 @@ refill() {
         coordinator) put "$file" cluster.id "${1#*-}"; put "$file" cluster.founding '"join"' ;;
         worker) put "$file" worker.name "\"$1\"" ;;
     esac
-    certificate "$1"
+    # A gateway gets a certificate for the same hosts as its sibling.
+    hosts=
+    [ "$role" != gateway ] || [ ! -e "$dir/hosts" ] || hosts=$(cat "$dir/hosts")
+    certificate "$1" "$hosts"
+}
+
+# https HOST,...
+https() {
+    for process in gateway-1 gateway-2; do certificate "$process" "$1"; done
+    echo "$1" > "$dir/hosts"
+    settings set gateway http.tls=true
 }
 
 # Fills the volume that the containers of the service `worker` share. A cluster of an earlier release lacks it.
@@ -206,10 +217,11 @@ if [ $# -gt 0 ]; then
     more_workers
     case $verb in
         set | unset) settings "$verb" "$@" ;;
+        https) https "${1:?name the hosts that clients use, such as localhost}" ;;
         renew) for process in "$@"; do certificate "$process"; done ;;
         refill) refill "${1:?name the process to refill}" ;;
         first-key) first_key ;;
-        *) refuse "unknown command '$verb': use set, unset, renew, refill or first-key" ;;
+        *) refuse "unknown command '$verb': use set, unset, https, renew, refill or first-key" ;;
     esac
     exit 0
 fi

@@ -49,9 +49,16 @@ where
     I: IntoIterator,
     I::Item: AsRef<OsStr>,
 {
+    run(command(params, url, folder)?.args(arguments))
+}
+
+/// The command that [`aureole_with`] runs, without arguments.
+///
+/// # Errors
+/// When the program is not built.
+pub fn command(params: &Path, url: Option<&str>, folder: &Path) -> anyhow::Result<Command> {
     let mut command = Command::new(binary()?);
     command
-        .args(arguments)
         .current_dir(folder)
         .env("AUREOLE_PARAMS_DIR", params)
         .env("AUREOLE_KEY", KEY)
@@ -62,6 +69,14 @@ where
     if let Some(url) = url {
         command.env("AUREOLE_URL", url);
     }
+    Ok(command)
+}
+
+/// Runs a command to its end.
+///
+/// # Errors
+/// When it cannot be started.
+pub fn run(command: &mut Command) -> anyhow::Result<CommandOutput> {
     let output = command.output().context("could not start aureole")?;
     Ok(CommandOutput {
         code: output.status.code(),

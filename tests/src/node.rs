@@ -12,7 +12,7 @@ use std::{
 
 use anyhow::{Context as _, bail, ensure};
 use aureole_client::{
-    Client,
+    Client, Retries,
     rest::{Circuit, CircuitRequest, Plugin, Task, TaskRequest, TaskState},
 };
 use rustix::process::Signal;
@@ -21,7 +21,7 @@ use tempfile::TempDir;
 use tokio::sync::Mutex;
 
 use crate::{
-    key::{ACCESS, client},
+    key::{ACCESS, KEY, client},
     place::{binary, params_dir, plugin, share_code},
     processes::{Process, descendants, send},
     wait::PATIENCE,
@@ -57,6 +57,8 @@ pub struct Options {
     pub first_party: bool,
     /// Whether it proves for Ethereum without a ceremony's parameters.
     pub unsafe_setup: bool,
+    /// Whether it serves HTTPS, with a certificate from `aureole cluster init`. Its configuration must have no `[http]`.
+    pub https: bool,
 }
 
 /// A running node. Dropped, it is killed and its folder removed.
@@ -89,6 +91,7 @@ impl Default for Options {
             own_params: false,
             first_party: false,
             unsafe_setup: false,
+            https: false,
         }
     }
 }
@@ -123,7 +126,15 @@ impl Node {
         let folder = tempfile::Builder::new().prefix("aureole-node-").tempdir()?;
         let access = if options.first_key { "" } else { ACCESS };
         let rates = if options.unlimited { UNLIMITED } else { "" };
-        let config = format!("{}\n{access}{rates}", options.config);
+        let mut config = format!("{}\n{access}{rates}", options.config);
+        if options.https {
+            let init = "cluster init --dir made --coordinators 127.0.0.1:1 --https 127.0.0.1:2";
+            crate::cli::aureole(None, folder.path(), init.split(' '))?.text()?;
+            fs::create_dir(folder.path().join("data"))?;
+            let made = folder.path().join("made/coordinator-1/tls");
+            fs::rename(made, folder.path().join("data/tls"))?;
+            config.push_str("[http]\ntls = true\n");
+        }
         fs::write(folder.path().join("node.toml"), config)?;
         share_code(&folder.path().join("data"))?;
         let (process, ReadyLine { url, metrics }) = launch(folder.path(), "127.0.0.1:0", &options)?;
@@ -194,7 +205,16 @@ impl Node {
     /// # Errors
     /// When the node's URL is invalid.
     pub fn client(&self) -> anyhow::Result<Client> {
-        client(&self.url)
+        if !self.options.https {
+            return client(&self.url);
+        }
+        let builder = Client::builder(&self.url).authorities(fs::read(self.ca_file())?);
+        Ok(builder.key(KEY).retries(Retries::NONE).build()?)
+    }
+
+    /// The file of the authority that signed its certificate for HTTPS.
+    pub fn ca_file(&self) -> PathBuf {
+        self.data_dir().join("tls/ca.pem")
     }
 
     /// Where it keeps its data.

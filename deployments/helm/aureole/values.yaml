@@ -222,6 +222,10 @@ gateway:
   trustedProxies: []
   # The origins whose web pages may call the API (CORS), such as https://app.example.
   origins: []
+  # A secret of the type kubernetes.io/tls, such as cert-manager's. With it the gateways serve only HTTPS, at port 443
+  # of their service. For apply.file it also needs ca.crt, and must be valid for the name aureole-gateway. An ingress
+  # controller must be told to use HTTPS towards the service, usually by an annotation.
+  tlsSecret: null
   # Annotations of the service, for example for a load balancer controller.
   serviceAnnotations: {}
   # External access through an ingress controller that terminates TLS. List its namespace in clientNamespaces.

@@ -37,8 +37,8 @@ impl Builder {
         self
     }
 
-    /// The certificate authorities, in PEM, for `https` nodes. Default: those of this machine, or
-    /// of the file in `SSL_CERT_FILE`.
+    /// The certificate authorities, in PEM, for `https` nodes. Default: those in the file that
+    /// `AUREOLE_CA_FILE` names, else in that of `SSL_CERT_FILE`, else those of this machine.
     pub fn authorities(mut self, pem: impl Into<Vec<u8>>) -> Self {
         self.authorities = Some(pem.into());
         self

@@ -35,7 +35,7 @@ pub enum Error {
         reason: &'static str,
     },
     /// No connection could be made, or it broke before an answer came.
-    #[error("no answer from {url}")]
+    #[error("no answer from {url}{}", crate::trust::advice(.source).unwrap_or_default())]
     Connect {
         /// The node's address.
         url: String,
@@ -148,7 +148,8 @@ impl Error {
     /// proxy lost the connection to it.
     pub fn is_transient(&self) -> bool {
         match self {
-            Self::Connect { .. } | Self::Timeout { .. } => true,
+            Self::Connect { source, .. } => crate::trust::advice(source).is_none(),
+            Self::Timeout { .. } => true,
             Self::Problem { problem, .. } => matches!(problem.status(), 429 | 503),
             Self::Foreign { status, .. } => matches!(status, 502..=504),
             _ => false,

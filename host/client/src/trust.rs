@@ -1,5 +1,7 @@
 //! TLS settings: which certificate authorities the client trusts.
 
+use std::io;
+use std::path::Path;
 use std::sync::Arc;
 
 use tokio_rustls::rustls::client::danger::{
@@ -16,6 +18,9 @@ use tokio_rustls::rustls::{
 
 use crate::Error;
 
+/// The variable that names a PEM file of authorities to trust in place of the machine's.
+const CA_FILE: &str = "AUREOLE_CA_FILE";
+
 /// Verifies as rustls does, but also accepts a server that presents one of the trusted certificates itself.
 ///
 /// `openssl req -x509` marks a self-signed certificate as an authority, and rustls refuses that mark on a server.
@@ -29,13 +34,23 @@ struct Verifier {
 /// Builds the TLS settings. Reads the certificate authorities only if they are needed.
 pub(crate) fn tls(secure: bool, authorities: Option<&[u8]>) -> Result<ClientConfig, Error> {
     let (mut roots, mut trusted) = (RootCertStore::empty(), Vec::new());
-    match authorities {
-        Some(pem) => trusted = add_all(&mut roots, pem)?,
-        None if secure => {
+    let file = std::env::var_os(CA_FILE).filter(|file| !file.is_empty());
+    match (authorities, file) {
+        (Some(pem), _) => {
+            trusted = add_all(&mut roots, pem).map_err(|reason| Error::Authorities { reason })?;
+        }
+        (None, Some(file)) if secure => {
+            let pem = std::fs::read(&file).map_err(|error| error.to_string());
+            let added = pem.and_then(|pem| add_all(&mut roots, &pem));
+            trusted = added.map_err(|reason| Error::Authorities {
+                reason: format!("{CA_FILE} names {}: {reason}", Path::new(&file).display()),
+            })?;
+        }
+        (None, _) if secure => {
             trusted = rustls_native_certs::load_native_certs().certs;
             roots.add_parsable_certificates(trusted.iter().cloned());
         }
-        None => {}
+        (None, _) => {}
     }
     let provider = ring::default_provider();
     let verifier = Verifier {
@@ -54,19 +69,50 @@ pub(crate) fn tls(secure: bool, authorities: Option<&[u8]>) -> Result<ClientConf
         .with_no_client_auth())
 }
 
-fn add_all(roots: &mut RootCertStore, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, Error> {
-    let failed = |reason: String| Error::Authorities { reason };
-    let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
-    let all = all.map_err(|error| failed(error.to_string()))?;
+fn add_all(roots: &mut RootCertStore, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
+    // PEM is ASCII. Without the other bytes, a file with a byte-order mark or in UTF-16 is PEM too.
+    let mut pem = pem.to_vec();
+    pem.retain(|byte| (1..128).contains(byte));
+    let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem).collect();
+    let all = all.map_err(|error| error.to_string())?;
     for certificate in &all {
-        roots
-            .add(certificate.clone())
-            .map_err(|error| failed(error.to_string()))?;
+        let added = roots.add(certificate.clone());
+        added.map_err(|error| error.to_string())?;
     }
     if roots.is_empty() {
-        return Err(failed("they contain no certificate".to_owned()));
+        return Err("there is no certificate in PEM form".to_owned());
     }
     Ok(all)
+}
+
+/// What to add to the error of a connection that failed because of the TLS settings, which no retry mends.
+pub(crate) fn advice(error: &reqwest::Error) -> Option<&'static str> {
+    let mut cause: &(dyn std::error::Error + 'static) = error;
+    let tls = loop {
+        if let Some(tls) = cause.downcast_ref::<rustls::Error>() {
+            break tls;
+        }
+        // An `io::Error` does not name the error that it holds as its source.
+        cause = match cause.downcast_ref().and_then(io::Error::get_ref) {
+            Some(held) => held,
+            None => cause.source()?,
+        };
+    };
+    match tls {
+        rustls::Error::InvalidCertificate(
+            CertificateError::UnknownIssuer
+            | CertificateError::BadSignature
+            | CertificateError::Other(_),
+        ) => Some(
+            ", because its certificate is from an unknown authority; set AUREOLE_CA_FILE to that \
+             authority's certificate, such as admin/ca.pem of `aureole cluster init`",
+        ),
+        rustls::Error::InvalidCertificate(_) => Some(", because its certificate is not valid"),
+        rustls::Error::InvalidMessage(_) => {
+            Some(", because it does not speak TLS; check the port, or use http://")
+        }
+        _ => None,
+    }
 }
 
 // === impl Verifier ===

@@ -1,20 +1,27 @@
-//! `api SECONDS`: submissions and status reads a second through a gateway, over a bare axum echo
+//! `api SECONDS [tls]`: submissions and status reads a second through a gateway, over a bare axum echo
 //! server in the same run.
 //!
 //! The same connections send to both, turn by turn: to the node with an administrator's key, whose
 //! rate is not limited there. No proof is waited for; the node's prover works beside on what was
 //! submitted, as it would. The last line is one JSON object; what comes before is for people.
+//!
+//! With `tls`, a second node serves HTTPS and takes its turns too. Its rates are also given as parts of
+//! the first node's.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 use aureole_tests::{KEY, Node, Options, preimage_input};
 use axum::{Router, body::Bytes, routing::post};
 use serde_json::json;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::pki_types::{CertificateDer, pem::PemObject as _};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::ring};
 
 /// Connections that ask at the same time.
 const CONNECTIONS: usize = 16;
@@ -22,11 +29,29 @@ const CONNECTIONS: usize = 16;
 /// Turns of each server.
 const ROUNDS: u32 = 3;
 
+/// A connection with or without TLS.
+trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
+
 /// What a server did in one turn, or in all.
 #[derive(Default)]
 struct Load {
     seconds: f64,
     millis: Vec<f64>,
+}
+
+/// A node with what it has done so far.
+struct Subject {
+    _node: Node,
+    address: SocketAddr,
+    tls: Option<TlsConnector>,
+    /// The task whose status is read.
+    task: String,
+    /// The body of a submission.
+    body: String,
+    reads: Load,
+    submissions: Load,
 }
 
 #[tokio::main]
@@ -39,31 +64,34 @@ async fn main() -> anyhow::Result<()> {
     };
     ensure!(seconds > 0.0, "give a time to measure");
     let turn = Duration::from_secs_f64(seconds / f64::from(ROUNDS));
-    let options = Options {
-        unlimited: true,
-        ..Options::default()
+    let with_tls = match std::env::args().nth(2).as_deref() {
+        None => false,
+        Some("tls") => true,
+        Some(other) => {
+            anyhow::bail!("`{other}` is unknown: give `tls` or nothing after the seconds")
+        }
     };
-    let node = Node::start_with(options)?.having(&["preimage"]).await?;
-    let client = node.client()?;
-    let plugin = client.plugin("preimage", Duration::ZERO).await?;
-    let circuit = plugin.default_circuit.context("preimage has no circuit")?;
-    let task = node.submit(&circuit, preimage_input(7)).await?;
-    node.done(&task.id).await?;
-    let echo = echo().await?;
-    let address: SocketAddr = node.url().trim_start_matches("http://").parse()?;
+    let mut plain = Subject::start(false).await?;
+    let mut secure = match with_tls {
+        true => Some(Subject::start(true).await?),
+        false => None,
+    };
+    let (echo, echoed) = (echo().await?, request("POST", "/echo", &plain.body));
 
-    let read = request("GET", &format!("/api/v1/tasks/{}", task.id), "");
-    let body = json!({"circuit": circuit, "input": preimage_input(7)}).to_string();
-    let submission = request("POST", "/api/v1/tasks", &body);
-    let plain = request("POST", "/echo", &body);
-
-    let [mut echoes, mut reads, mut submissions] = [(); 3].map(|()| Load::default());
+    let mut echoes = Load::default();
     for round in 1..=ROUNDS {
-        echoes.add(load(echo, &plain, turn).await?);
-        reads.add(load(address, &read, turn).await?);
-        submissions.add(load(address, &submission, turn).await?);
+        echoes.add(load(echo, None, &echoed, turn).await?);
+        let mut subjects = Vec::from_iter(std::iter::once(&mut plain).chain(&mut secure));
+        // Each turn leaves its prover more work, so neither node may always come first.
+        if round % 2 == 0 {
+            subjects.reverse();
+        }
+        for subject in subjects {
+            subject.take_turn(turn).await?;
+        }
         println!("  turn {round} of {ROUNDS}");
     }
+    let (mut reads, mut submissions) = (plain.reads, plain.submissions);
     let (echoed, read, submitted) = (echoes.rate(), reads.rate(), submissions.rate());
     for (what, load) in [
         ("echo", &mut echoes),
@@ -73,7 +101,7 @@ async fn main() -> anyhow::Result<()> {
         let (rate, p50, p99) = (load.rate(), load.at(0.5), load.at(0.99));
         println!("  {what}: {rate:.0}/s, p50 {p50:.2} ms, p99 {p99:.2} ms");
     }
-    let report = json!({
+    let mut report = json!({
         "bench": "api",
         "connections": CONNECTIONS,
         "echo_per_s": echoed,
@@ -85,6 +113,22 @@ async fn main() -> anyhow::Result<()> {
         "ratio": read / echoed,
         "submissions_ratio": submitted / echoed,
     });
+    if let (Some(secure), Some(report)) = (secure, report.as_object_mut()) {
+        for (name, what, rate, of_plain) in [
+            ("status_reads", "status reads", secure.reads.rate(), read),
+            (
+                "submissions",
+                "submissions",
+                secure.submissions.rate(),
+                submitted,
+            ),
+        ] {
+            let ratio = rate / of_plain;
+            println!("  {what} with TLS: {rate:.0}/s, {ratio:.2} of those without");
+            report.insert(format!("tls_{name}_per_s"), json!(rate));
+            report.insert(format!("tls_{name}_ratio"), json!(ratio));
+        }
+    }
     println!("{report}");
     Ok(())
 }
@@ -107,11 +151,26 @@ fn request(method: &str, path: &str, body: &str) -> Vec<u8> {
     .into_bytes()
 }
 
-/// Sends the same request again and again on every connection.
-async fn load(server: SocketAddr, request: &[u8], turn: Duration) -> anyhow::Result<Load> {
+/// Sends the same request again and again on every connection. Opening them is not timed.
+async fn load(
+    server: SocketAddr,
+    tls: Option<&TlsConnector>,
+    request: &[u8],
+    turn: Duration,
+) -> anyhow::Result<Load> {
+    let mut streams = Vec::<Box<dyn Stream>>::new();
+    for _ in 0..CONNECTIONS {
+        let stream = TcpStream::connect(server).await?;
+        stream.set_nodelay(true)?;
+        streams.push(match tls {
+            Some(tls) => Box::new(tls.connect(server.ip().into(), stream).await?),
+            None => Box::new(stream),
+        });
+    }
     let start = Instant::now();
-    let askers: Vec<_> = (0..CONNECTIONS)
-        .map(|_| tokio::spawn(ask(server, request.to_vec(), start + turn)))
+    let askers: Vec<_> = streams
+        .into_iter()
+        .map(|stream| tokio::spawn(ask(stream, request.to_vec(), start + turn)))
         .collect();
     let mut load = Load::default();
     for asker in askers {
@@ -121,13 +180,12 @@ async fn load(server: SocketAddr, request: &[u8], turn: Duration) -> anyhow::Res
     Ok(load)
 }
 
-async fn ask(server: SocketAddr, request: Vec<u8>, end: Instant) -> anyhow::Result<Vec<f64>> {
-    let mut stream = TcpStream::connect(server).await?;
-    stream.set_nodelay(true)?;
+async fn ask(mut stream: impl Stream, request: Vec<u8>, end: Instant) -> anyhow::Result<Vec<f64>> {
     let mut times = Vec::new();
     while Instant::now() < end {
         let start = Instant::now();
         stream.write_all(&request).await?;
+        stream.flush().await?;
         answer(&mut stream).await?;
         times.push(start.elapsed().as_secs_f64() * 1000.0);
     }
@@ -135,7 +193,7 @@ async fn ask(server: SocketAddr, request: Vec<u8>, end: Instant) -> anyhow::Resu
 }
 
 /// Reads one answer that says its length.
-async fn answer(stream: &mut TcpStream) -> anyhow::Result<()> {
+async fn answer(stream: &mut impl Stream) -> anyhow::Result<()> {
     let mut bytes = Vec::with_capacity(4096);
     loop {
         let count = stream.read_buf(&mut bytes).await?;
@@ -157,6 +215,55 @@ async fn answer(stream: &mut TcpStream) -> anyhow::Result<()> {
         }
         return Ok(());
     }
+}
+
+// === impl Subject ===
+
+impl Subject {
+    async fn start(https: bool) -> anyhow::Result<Self> {
+        let options = Options {
+            unlimited: true,
+            https,
+            ..Options::default()
+        };
+        let node = Node::start_with(options)?.having(&["preimage"]).await?;
+        let plugin = node.client()?.plugin("preimage", Duration::ZERO).await?;
+        let circuit = plugin.default_circuit.context("preimage has no circuit")?;
+        let task = node.submit(&circuit, preimage_input(7)).await?;
+        node.done(&task.id).await?;
+        let (_, address) = node.url().split_once("//").context("no URL")?;
+        Ok(Self {
+            address: address.parse()?,
+            tls: https.then(|| connector(&node)).transpose()?,
+            task: task.id,
+            body: json!({"circuit": circuit, "input": preimage_input(7)}).to_string(),
+            reads: Load::default(),
+            submissions: Load::default(),
+            _node: node,
+        })
+    }
+
+    async fn take_turn(&mut self, turn: Duration) -> anyhow::Result<()> {
+        let (address, tls) = (self.address, self.tls.as_ref());
+        let read = request("GET", &format!("/api/v1/tasks/{}", self.task), "");
+        self.reads.add(load(address, tls, &read, turn).await?);
+        let submission = request("POST", "/api/v1/tasks", &self.body);
+        self.submissions
+            .add(load(address, tls, &submission, turn).await?);
+        Ok(())
+    }
+}
+
+fn connector(node: &Node) -> anyhow::Result<TlsConnector> {
+    let mut roots = RootCertStore::empty();
+    roots.add(CertificateDer::from_pem_slice(&std::fs::read(
+        node.ca_file(),
+    )?)?)?;
+    let settings = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        .with_safe_default_protocol_versions()?
+        .with_root_certificates(roots)
+        .with_no_client_auth();
+    Ok(Arc::new(settings).into())
 }
 
 // === impl Load ===

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context as _, ensure};
-use aureole_tests::{Net, binary, cli, eventually, http, params_dir, plugin, share_code};
+use aureole_tests::{Net, binary, cli, eventually, params_dir, plugin, share_code};
 
 /// A process that is killed when dropped.
 struct Running(Child);
@@ -32,10 +32,11 @@ fn shown(page: &'static str, words: &str) -> anyhow::Result<&'static str> {
 #[tokio::test]
 async fn the_readmes_cluster_makes_a_proof_and_gives_tokens_to_workers() -> anyhow::Result<()> {
     let (net, folder) = (Net::new(5)?, tempfile::tempdir()?);
-    let url = format!("http://{}:8080", net.address(2));
+    let url = format!("https://{}:8080", net.address(2));
     let run = |line: &str| {
         let words = line.trim_start_matches("aureole ").split(' ');
-        cli::aureole(Some(&url), folder.path(), words)
+        let mut command = cli::command(&params_dir()?, Some(&url), folder.path())?;
+        cli::run(command.env("AUREOLE_CA_FILE", "D/admin/ca.pem").args(words))
     };
     let mut init = shown(README, "cluster init --dir")?.to_owned();
     ensure!(init == shown(PAGE, "cluster init --dir")?, "{init}");
@@ -75,9 +76,9 @@ async fn the_readmes_cluster_makes_a_proof_and_gives_tokens_to_workers() -> anyh
         processes.push(Running(serve.spawn()?));
     }
     eventually("the cluster's API", || async {
-        Ok(http::get(&url, "/health/ready")
-            .ok()
-            .filter(|it| it.status == 200))
+        Ok(run("plugin list --api-key-file D/admin/admin.key")?
+            .text()
+            .ok())
     })
     .await?;
     std::fs::write(folder.path().join("preimage.wasm"), plugin("preimage")?)?;

@@ -194,6 +194,10 @@ dir = "/run/aureole/tls"
 
 [http]
 listen = "[::]:8080"
+{{- if .Values.gateway.tlsSecret }}
+certificate_file = "/run/aureole/https/tls.crt"
+key_file = "/run/aureole/https/tls.key"
+{{- end }}
 {{- with .Values.gateway.origins }}
 origins = {{ toJson . }}
 {{- end }}

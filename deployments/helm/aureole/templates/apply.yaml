@@ -47,7 +47,7 @@ spec:
           args:
             - apply
             - /etc/aureole/cluster.toml
-            - --url=http://aureole-gateway
+            - --url=http{{ if .Values.gateway.tlsSecret }}s{{ end }}://aureole-gateway
             - --key-file=/run/aureole/api/key
             - --wait={{ int $apply.deadlineSeconds }}s
             - --timeout={{ int $apply.deadlineSeconds }}s
@@ -59,11 +59,17 @@ spec:
           {{- if $apply.caConfigMap }}
           {{- $env = append $env (dict "name" "SSL_CERT_FILE" "value" "/run/aureole/ca/ca.crt") }}
           {{- end }}
+          {{- if .Values.gateway.tlsSecret }}
+          {{- $env = append $env (dict "name" "AUREOLE_CA_FILE" "value" "/run/aureole/https/ca.crt") }}
+          {{- end }}
           {{- include "aureole.env" (dict "root" $ "component" "apply" "own" $env) | nindent 10 }}
           resources: {{ toJson $apply.resources }}
           volumeMounts:
             - {name: file, mountPath: /etc/aureole, readOnly: true}
             - {name: key, mountPath: /run/aureole/api, readOnly: true}
+            {{- if .Values.gateway.tlsSecret }}
+            - {name: https, mountPath: /run/aureole/https, readOnly: true}
+            {{- end }}
             {{- if $apply.registrySecret }}
             - {name: registry, mountPath: /run/aureole/registry, readOnly: true}
             {{- end }}
@@ -79,6 +85,11 @@ spec:
           configMap: {name: aureole-apply}
         - name: key
           secret: {secretName: {{ quote $apply.keySecret }}, defaultMode: 0440}
+        {{- with .Values.gateway.tlsSecret }}
+        # Without the key.
+        - name: https
+          secret: {secretName: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}
+        {{- end }}
         {{- with $apply.registrySecret }}
         - name: registry
           secret: {secretName: {{ quote . }}, defaultMode: 0440, items: [{key: .dockerconfigjson, path: config.json}]}

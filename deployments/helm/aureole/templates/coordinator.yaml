@@ -69,7 +69,7 @@ spec:
             - {name: metrics, containerPort: 9464}
           # A member first reads its snapshot and log, then finds the others.
           startupProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 5, failureThreshold: 36}
-          {{- include "aureole.liveness" . | nindent 10 }}
+          {{- include "aureole.liveness" false | nindent 10 }}
           resources: {{ toJson .Values.coordinator.resources }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/aureole}

@@ -8,11 +8,15 @@ metadata:
   annotations: {{ toJson . }}
   {{- end }}
 spec:
-  # Every request carries a key, in the clear here: what makes it reachable from outside must speak TLS.
+  # Every request carries a key, in the clear without gateway.tlsSecret: what makes it reachable from outside must speak TLS.
   type: ClusterIP
   selector: {{ include "aureole.labels" "gateway" }}
   ports:
+    {{- if .Values.gateway.tlsSecret }}
+    - {name: https, port: 443, targetPort: http, appProtocol: https}
+    {{- else }}
     - {name: http, port: 80, targetPort: http}
+    {{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -57,12 +61,15 @@ spec:
             - {name: http, containerPort: 8080}
             - {name: metrics, containerPort: 9464}
           startupProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 2, failureThreshold: 30}
-          {{- include "aureole.liveness" . | nindent 10 }}
+          {{- include "aureole.liveness" .Values.gateway.tlsSecret | nindent 10 }}
           resources: {{ toJson .Values.gateway.resources }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/aureole}
             - {name: config, mountPath: /etc/aureole, readOnly: true}
             - {name: tls, mountPath: /run/aureole/tls, readOnly: true}
+            {{- if .Values.gateway.tlsSecret }}
+            - {name: https, mountPath: /run/aureole/https, readOnly: true}
+            {{- end }}
             {{- if include "aureole.cache.url" . }}
             - {name: services, mountPath: /run/aureole/services, readOnly: true}
             {{- end }}
@@ -74,6 +81,10 @@ spec:
           configMap: {name: aureole}
         - name: tls
           secret: {secretName: aureole-gateway, defaultMode: 0440}
+        {{- with .Values.gateway.tlsSecret }}
+        - name: https
+          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+        {{- end }}
         {{- if include "aureole.cache.url" . }}
         # A gateway gets only the cache's password.
         - name: services
@@ -137,6 +148,6 @@ spec:
     - host: {{ .host | quote }}
       http:
         paths:
-          - {path: /, pathType: Prefix, backend: {service: {name: aureole-gateway, port: {name: http}}}}
+          - {path: /, pathType: Prefix, backend: {service: {name: aureole-gateway, port: {name: http{{ if $.Values.gateway.tlsSecret }}s{{ end }}}}}}
 {{- end }}
 {{- end }}

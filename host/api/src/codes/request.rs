@@ -4,6 +4,9 @@ codes! {
     ROUTE = "request.route", 404, "no such route",
         "The API has no route with this path.",
         "Check the path: GET /openapi.json lists all routes.";
+    PLAIN_HTTP = "request.plain_http", 400, "this port needs HTTPS",
+        "The node serves this port with TLS, and the request came without it.",
+        "Use an address that begins with https://. Others on the network may have read the request and its key.";
     METHOD = "request.method", 405, "the route does not support this method",
         "The route exists, but not with this HTTP method.",
         "Use one of the methods in the Allow header.";

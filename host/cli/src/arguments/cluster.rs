@@ -61,9 +61,17 @@ pub(crate) enum Cluster {
             required = true
         )]
         coordinators: Vec<String>,
-        /// Address of each coordinator's REST API; without it, coordinators serve none
+        /// Address of each coordinator's API, without TLS; without this or --https, coordinators serve none
         #[arg(long, value_name = "ADDRESS,...", value_delimiter = ',')]
         http: Vec<SocketAddr>,
+        /// Address of each coordinator's API, with TLS. Clients then need AUREOLE_CA_FILE=DIR/admin/ca.pem
+        #[arg(
+            long,
+            value_name = "ADDRESS,...",
+            value_delimiter = ',',
+            conflicts_with = "http"
+        )]
+        https: Vec<SocketAddr>,
         /// Workers to make certificates for
         #[arg(long, value_name = "N", default_value_t = 0)]
         workers: u32,
@@ -90,6 +98,10 @@ pub(crate) enum Cluster {
         /// Folder for the certificate and the key: the process's `tls.dir`
         #[arg(short = 'o', long = "out", value_name = "DIR")]
         out: PathBuf,
+        /// Also make a certificate for its API (`http.tls`), valid for these hosts and for loopback [default:
+        /// the hosts of the one that this cluster made for the folder before]
+        #[arg(long, value_name = "HOST,...", value_delimiter = ',')]
+        https: Vec<String>,
     },
     /// Create tokens with which workers and gateways join
     #[command(subcommand)]

@@ -23,13 +23,15 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
             dir,
             coordinators,
             http,
+            https,
             workers,
             enrol,
             origin,
         } => {
             let plan = Plan {
                 coordinators,
-                http,
+                https: !https.is_empty(),
+                http: [http, https].concat(),
                 workers,
                 enrol,
                 origin,
@@ -42,8 +44,9 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
             role,
             name,
             out,
+            https,
         } => {
-            return certificate(context, &dir, &role, &name, &out);
+            return certificate(context, &dir, &role, &name, &out, &https);
         }
         Cluster::Token(JoinToken::New { dir, role, ttl }) => {
             return token(context, &dir, &role, ttl);
@@ -92,7 +95,7 @@ fn init(context: &Context, dir: &Path, plan: &Plan) -> anyhow::Result<()> {
     let founded = init_cluster(dir, plan)?;
     if plan.http.is_empty() {
         print::remark(
-            "none of these processes serves the API: add a gateway, or begin again in a new folder with --http",
+            "none of these processes serves the API: add a gateway, or begin again in a new folder with --https",
         );
     }
     let made = json!({
@@ -119,6 +122,13 @@ fn init(context: &Context, dir: &Path, plan: &Plan) -> anyhow::Result<()> {
             "verify receipts of this cluster with the log key {}",
             founded.log_key
         ));
+        if plan.https {
+            let file = founded.admin.join("ca.pem");
+            print::line(format_args!(
+                "clients trust the API with AUREOLE_CA_FILE={}",
+                file.display()
+            ));
+        }
         print::line("keep ca.key secret: it can create certificates for any member of the cluster");
     })
 }
@@ -129,10 +139,10 @@ fn certificate(
     role: &str,
     name: &str,
     out: &Path,
+    hosts: &[String],
 ) -> anyhow::Result<()> {
     let role = read_role(role)?;
-    let identity = Authority::load(dir)?.issue(role, name)?;
-    identity.store(out)?;
+    let identity = Authority::load(dir)?.furnish(role, name, hosts, out)?;
     let made = json!({"name": identity.name().to_string(), "dir": out});
     print::result(context.output, &made, |_| {
         print::line(format_args!("{} in {}", identity.name(), out.display()));

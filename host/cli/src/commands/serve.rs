@@ -93,16 +93,12 @@ pub(super) async fn node(
         () = asked.clone() => {}
         () = node.first_party_ready() => {}
     }
-    let url = node.http_addr().map(|address| format!("http://{address}"));
+    let url = node.url();
     let metrics = node.metrics_addr();
     let metrics = metrics.map(|address| format!("http://{address}/metrics"));
-    let midnight = node
-        .midnight_addr()
-        .map(|address| format!("http://{address}"));
+    let midnight = node.midnight_url();
     let ready = json!({"event": "ready", "url": url, "metrics": metrics, "midnight": midnight});
-    print::announcement(context.output, &ready, |_| {
-        greet(url.as_deref(), midnight.as_deref())
-    })?;
+    print::announcement(context.output, &ready, |_| greet(url, midnight))?;
     match node.run_until(asked).await {
         // A failure, so that a supervisor starts it again and an operator hears of it.
         Some(reason) => Err(anyhow!(reason)),

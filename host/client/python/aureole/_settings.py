@@ -1,10 +1,11 @@
-"""Finds the node, the key and the proxy, from the client's arguments or from the environment."""
+"""Finds the node, the key, the proxy and the trusted authorities, in the arguments or the environment."""
 
 from __future__ import annotations
 
 import base64
 import ipaddress
 import os
+import ssl
 import urllib.parse
 import urllib.request
 from dataclasses import dataclass
@@ -64,6 +65,10 @@ class Settings:
         if self.key and not (self.key.isascii() and self.key.isprintable()):
             raise ValueError("the key has a line break or a character outside ASCII: give only the key")
 
+        file = os.environ.get("AUREOLE_CA_FILE")
+        # None stands for the machine's authorities.
+        self.tls = _trusting(file) if file and self.node.tls else None
+
         self.proxy: Address | None = None
         self.proxy_headers: dict[str, str] = {}
         # A proxy would look for a local node on its own machine, and read the key.
@@ -79,6 +84,20 @@ class Settings:
 def _address(parts: urllib.parse.SplitResult) -> Address:
     tls = parts.scheme == "https"
     return Address(parts.hostname or "", parts.port or (443 if tls else 80), tls)
+
+
+def _trusting(file: str) -> ssl.SSLContext:
+    """TLS settings that trust only the authorities in a file."""
+    try:
+        # PEM is ASCII. Without the other bytes, a file with a byte-order mark or in UTF-16 is PEM too.
+        pem = Path(file).read_bytes().decode("ascii", "ignore").replace("\0", "")
+    except OSError as error:
+        raise ValueError(f"AUREOLE_CA_FILE names {file}: {error.strerror}") from None
+    try:
+        # An empty text would stand for the machine's authorities.
+        return ssl.create_default_context(cadata=pem or "\n")
+    except ssl.SSLError:
+        raise ValueError(f"AUREOLE_CA_FILE names {file}: there is no certificate in PEM form") from None
 
 
 def _key_of_environment(local: bool) -> str | None:

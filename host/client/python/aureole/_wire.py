@@ -7,6 +7,7 @@ import http.client
 import json
 import random
 import socket
+import ssl
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
@@ -26,6 +27,13 @@ DRAIN_MAX = 120.0
 
 # The longest pause that a call sleeps through before a retry. A longer `Retry-After` goes to the caller.
 PAUSE_MAX = 30.0
+
+# OpenSSL's codes for a certificate that no trusted authority has signed.
+UNKNOWN_AUTHORITY = (2, 7, 18, 19, 20, 21)
+TRUST_ADVICE = (
+    "its certificate is from an unknown authority; set AUREOLE_CA_FILE to that authority's certificate, "
+    "such as admin/ca.pem of `aureole cluster init`"
+)
 
 
 class Route(NamedTuple):
@@ -84,6 +92,9 @@ def connection_errors(url: str) -> Iterator[None]:
         ) from error
     except (http.client.IncompleteRead, EOFError) as error:
         raise ConnectionFailed(f"the answer from {url} was cut short") from error
+    except ssl.SSLCertVerificationError as error:
+        reason = TRUST_ADVICE if error.verify_code in UNKNOWN_AUTHORITY else error
+        raise ConnectionFailed(f"no answer from {url}: {reason}") from error
     except (OSError, http.client.HTTPException) as error:
         raise ConnectionFailed(f"no answer from {url}: {error}") from error
 
@@ -105,6 +116,8 @@ def looks_cut(headers: http.client.HTTPMessage, body: bytes) -> bool:
 
 def is_transient(error: AureoleError) -> bool:
     """No response, a proxy that lost the node for a moment, or a node that is busy."""
+    if isinstance(error.__cause__, ssl.SSLCertVerificationError):
+        return False
     return isinstance(error, ConnectionFailed) or error.status in (429, 502, 503, 504)
 
 

@@ -3,6 +3,7 @@
 import { parsed, text, written } from "./encode.mjs";
 import { AureoleError, BadResponse, ConnectionFailed, isTransient, refusal, TimedOut } from "./errors.mjs";
 import { isHeaderValue, settings } from "./settings.mjs";
+import { fetchFor, reasonOf } from "./trust.mjs";
 
 const RESPONSE_MAX = 2 * 1024 * 1024 * 1024;
 /** The longest wait of one request, because proxies close connections after a minute. Longer waits take several. */
@@ -49,13 +50,13 @@ export class Http {
    * @param {string | URL | undefined} url
    * @param {import("../aureole.mjs").Options} options
    */
-  constructor(url, { key, timeout = 30_000, retries = 4, fetch = globalThis.fetch }) {
+  constructor(url, { key, timeout = 30_000, retries = 4, fetch }) {
     const found = settings(url, key);
     this.#base = found.base;
     this.#key = found.key;
     this.#timeout = timeout;
     this.#retries = retries;
-    this.#fetch = fetch;
+    this.#fetch = fetch ?? fetchFor(found.base);
   }
 
   /**
@@ -208,7 +209,7 @@ class Watchdog {
       const cause = /** @type {Error & { cause?: Error }} */ (error);
       const failed = `no answer from ${this.#base}`;
       if (this.#silence.signal.aborted) throw new TimedOut(`${failed}: not within ${millis} ms`, { cause });
-      throw new ConnectionFailed(`${failed}: ${cause.cause?.message || cause.message}`, { cause });
+      throw new ConnectionFailed(`${failed}: ${reasonOf(cause.cause?.message ? cause.cause : cause)}`, { cause });
     } finally {
       clearTimeout(timer);
     }

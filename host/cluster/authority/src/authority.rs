@@ -6,22 +6,31 @@
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
+use aureole_ledger::CertificateOrigin;
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateSigningRequestParams, DnType,
     ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose, PublicKeyData, SanType,
 };
 use time::OffsetDateTime;
+use tokio_rustls::rustls::pki_types::ServerName;
 
-use super::{COORDINATOR_NAME, FileError, Identity, Name, Role, read, write_private, write_public};
+use super::certificate::{BACKDATED_SECONDS, origin_uri};
+use super::{
+    API_CERTIFICATE, API_KEY, COORDINATOR_NAME, Certificate, FileError, Identity, Name, Role, read,
+    read_certificates, write_private, write_public,
+};
 
 /// The files of an authority.
 const CERTIFICATE: &str = "ca.pem";
 const KEY: &str = "ca.key";
 
-/// Certificates are valid from an hour ago, because machines' clocks can differ by minutes.
-const BACKDATED: Duration = Duration::from_secs(3_600);
-
 const DAY: Duration = Duration::from_secs(86_400);
+
+/// The life of a certificate for the API. Some browsers refuse one of much more than a year.
+const API_LIFETIME: Duration = DAY.saturating_mul(365);
+
+/// Every certificate for the API is valid on its own machine.
+const LOOPBACK: [&str; 3] = ["localhost", "127.0.0.1", "::1"];
 
 /// Why an operation of the authority failed.
 #[derive(Debug, thiserror::Error)]
@@ -42,8 +51,17 @@ pub enum AuthorityError {
         /// The name.
         name: String,
     },
+    /// A host is not allowed in a certificate for the API.
+    #[error(
+        "`{host}` cannot stand in a certificate for the API: give a host name or an IP address, without a \
+         port and outside aureole.internal"
+    )]
+    Host {
+        /// The host.
+        host: String,
+    },
     /// The operating system gave no randomness.
-    #[error("the operating system gave no randomness for a cluster's id")]
+    #[error("the operating system gave no randomness for an id")]
     Randomness(#[source] getrandom::Error),
     /// A file cannot be read or written.
     #[error(transparent)]
@@ -73,9 +91,7 @@ impl Authority {
     /// # Errors
     /// [`AuthorityError`]: no randomness, or the key could not be made.
     pub fn new() -> Result<Self, AuthorityError> {
-        let mut id = [0; 8];
-        getrandom::fill(&mut id).map_err(AuthorityError::Randomness)?;
-        let cluster = hex::encode(id);
+        let cluster = hex::encode(random::<8>()?);
         let mut params = CertificateParams::default();
         validity(&mut params, 3_650 * DAY);
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
@@ -148,11 +164,12 @@ impl Authority {
         role: Role,
         process: &str,
         request: &[u8],
+        origin: CertificateOrigin,
     ) -> Result<(Name, String), AuthorityError> {
         let name = self.name(role, process)?;
         let request = CertificateSigningRequestParams::from_der(&request.into())
             .map_err(failed("read a request"))?;
-        let certificate = self.certify(&name, &request.public_key, lifetime(role))?;
+        let certificate = self.certify(&name, &request.public_key, lifetime(role), origin)?;
         Ok((name, certificate))
     }
 
@@ -194,13 +211,97 @@ impl Authority {
     ) -> Result<Identity, AuthorityError> {
         let key = KeyPair::generate().map_err(failed("make a key"))?;
         let name = self.name(role, process)?;
-        let certificate = self.certify(&name, &key, lifetime)?;
+        let certificate = self.certify(&name, &key, lifetime, CertificateOrigin::Operator)?;
         Ok(Identity::from_parts(
             name,
             self.certificate_pem.clone(),
             certificate,
             zeroize::Zeroizing::new(key.serialize_pem()),
         ))
+    }
+
+    /// Writes a new identity into a process's folder, and a certificate for the API at these hosts. Without hosts,
+    /// it replaces an API's certificate that this cluster made, and leaves one of another authority.
+    ///
+    /// # Errors
+    /// [`AuthorityError`]. A wrong name or host writes nothing.
+    pub fn furnish(
+        &self,
+        role: Role,
+        process: &str,
+        hosts: &[String],
+        folder: &Path,
+    ) -> Result<Identity, AuthorityError> {
+        let identity = self.issue(role, process)?;
+        let trusted = Certificate::all_in(&self.certificate_pem).unwrap_or_default();
+        let old = read_certificates(&folder.join(API_CERTIFICATE)).unwrap_or_default();
+        let old = old
+            .first()
+            .filter(|old| trusted.iter().any(|it| old.is_signed_by(it)));
+        match (hosts, old) {
+            ([], None) => {}
+            ([], Some(old)) => self.issue_api(old.hosts(), folder)?,
+            (hosts, _) => self.issue_api(hosts, folder)?,
+        }
+        identity.store(folder)?;
+        Ok(identity)
+    }
+
+    /// Makes a key and a certificate for a gateway's API, and writes them into a folder. The certificate is
+    /// valid for these hosts and for loopback.
+    ///
+    /// # Errors
+    /// [`AuthorityError::Host`], [`AuthorityError::File`].
+    pub fn issue_api(&self, hosts: &[String], folder: &Path) -> Result<(), AuthorityError> {
+        let key = KeyPair::generate().map_err(failed("make a key"))?;
+        let certificate = self.certify_api(hosts, &key)?;
+        let key = zeroize::Zeroizing::new(key.serialize_pem());
+        write_private(&folder.join(API_KEY), key.as_bytes())?;
+        Ok(write_public(
+            &folder.join(API_CERTIFICATE),
+            certificate.as_bytes(),
+        )?)
+    }
+
+    /// Returns the names that a certificate for the API at these hosts has.
+    ///
+    /// # Errors
+    /// [`AuthorityError::Host`].
+    pub fn api_names(hosts: &[String]) -> Result<Vec<String>, AuthorityError> {
+        let mut names = Vec::new();
+        for host in hosts.iter().map(String::as_str).chain(LOOPBACK) {
+            let name = host.trim_matches(['[', ']']).trim_end_matches('.');
+            let name = name.to_ascii_lowercase();
+            // With the coordinators' name, the certificate's holder could pose as one of them.
+            let is_internal = COORDINATOR_NAME
+                .split_once('.')
+                .is_some_and(|(_, domain)| name.split_once('.').is_some_and(|it| it.1 == domain));
+            let is_host = ServerName::try_from(name.strip_prefix("*.").unwrap_or(&name)).is_ok();
+            if is_internal || !is_host {
+                let host = host.escape_debug().to_string();
+                return Err(AuthorityError::Host { host });
+            }
+            if !names.contains(&name) {
+                names.push(name);
+            }
+        }
+        Ok(names)
+    }
+
+    /// The certificate names no process and authenticates no client, so it is of no use inside the cluster.
+    fn certify_api(
+        &self,
+        hosts: &[String],
+        key: &impl PublicKeyData,
+    ) -> Result<String, AuthorityError> {
+        let mut params =
+            CertificateParams::new(Self::api_names(hosts)?).map_err(failed("name a host"))?;
+        params.distinguished_name = rcgen::DistinguishedName::new();
+        params
+            .distinguished_name
+            .push(DnType::CommonName, "aureole API");
+        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+        self.sign(params, key, API_LIFETIME)
     }
 
     fn name(&self, role: Role, process: &str) -> Result<Name, AuthorityError> {
@@ -214,9 +315,9 @@ impl Authority {
         name: &Name,
         key: &impl PublicKeyData,
         lifetime: Duration,
+        origin: CertificateOrigin,
     ) -> Result<String, AuthorityError> {
         let mut params = CertificateParams::default();
-        validity(&mut params, lifetime);
         params.distinguished_name = rcgen::DistinguishedName::new();
         params
             .distinguished_name
@@ -225,7 +326,10 @@ impl Authority {
             .distinguished_name
             .push(DnType::CommonName, name.process.clone());
         let text = |text: &str| text.try_into().map_err(failed("name a process"));
-        params.subject_alt_names = vec![SanType::URI(text(&name.to_string())?)];
+        params.subject_alt_names = vec![
+            SanType::URI(text(&name.to_string())?),
+            SanType::URI(text(&origin_uri(origin))?),
+        ];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         if name.role == Role::Coordinator {
             params
@@ -235,6 +339,18 @@ impl Authority {
                 .extended_key_usages
                 .push(ExtendedKeyUsagePurpose::ServerAuth);
         }
+        self.sign(params, key, lifetime)
+    }
+
+    fn sign(
+        &self,
+        mut params: CertificateParams,
+        key: &impl PublicKeyData,
+        lifetime: Duration,
+    ) -> Result<String, AuthorityError> {
+        validity(&mut params, lifetime);
+        // By default the number follows from the key, and browsers refuse a renewal that repeats it.
+        params.serial_number = Some(random::<16>()?.to_vec().into());
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.use_authority_key_identifier_extension = true;
         let certificate = params
@@ -260,9 +376,15 @@ fn lifetime(role: Role) -> Duration {
     }
 }
 
+pub(super) fn random<const BYTES: usize>() -> Result<[u8; BYTES], AuthorityError> {
+    let mut bytes = [0; BYTES];
+    getrandom::fill(&mut bytes).map_err(AuthorityError::Randomness)?;
+    Ok(bytes)
+}
+
 fn validity(params: &mut CertificateParams, lifetime: Duration) {
     let now = SystemTime::now();
-    params.not_before = OffsetDateTime::from(now - BACKDATED);
+    params.not_before = OffsetDateTime::from(now - Duration::from_secs(BACKDATED_SECONDS));
     params.not_after = OffsetDateTime::from(now + lifetime);
 }
 
@@ -302,6 +424,25 @@ mod tests {
             let bears = String::from_utf8_lossy(&der).contains(super::COORDINATOR_NAME);
             assert_eq!(bears, role == Role::Coordinator, "{role}");
         }
+    }
+
+    #[test]
+    fn no_certificate_of_the_api_has_the_coordinators_name() {
+        for host in [
+            "coordinator.aureole.internal",
+            "Coordinator.Aureole.Internal.",
+            "*.aureole.internal",
+            "a:8080",
+            "",
+        ] {
+            let refused = Authority::api_names(&[host.to_owned()]).unwrap_err();
+            assert!(matches!(refused, AuthorityError::Host { .. }), "{host}");
+        }
+        let names = Authority::api_names(&["*.Example.org", "[::1]"].map(str::to_owned));
+        assert_eq!(
+            names.unwrap(),
+            ["*.example.org", "::1", "localhost", "127.0.0.1"]
+        );
     }
 
     #[test]

@@ -36,6 +36,15 @@ pub enum FileError {
 
 /// Reads a small text file.
 pub fn read(path: &Path) -> Result<String, FileError> {
+    read_with(path, |path| fs::read_to_string(path))
+}
+
+/// Reads a small file.
+pub(crate) fn read_bytes(path: &Path) -> Result<Vec<u8>, FileError> {
+    read_with(path, |path| fs::read(path))
+}
+
+fn read_with<T>(path: &Path, read: fn(&Path) -> io::Result<T>) -> Result<T, FileError> {
     let failed = |source| FileError::Io {
         action: "read",
         path: path.to_owned(),
@@ -48,7 +57,7 @@ pub fn read(path: &Path) -> Result<String, FileError> {
             bytes,
         });
     }
-    fs::read_to_string(path).map_err(failed)
+    read(path).map_err(failed)
 }
 
 /// Writes or replaces a file that only its owner may read.

@@ -14,23 +14,31 @@
 //! no certificate                                                           x
 //! ```
 
+mod api;
 mod authority;
+mod certificate;
 mod connector;
 mod explain;
 mod files;
 mod guard;
 mod identity;
+mod pem;
+mod reload;
 mod request;
 mod role;
 mod token;
 mod transport;
 
+pub use api::{API_CERTIFICATE, API_KEY, ApiCertificate};
 pub use authority::{Authority, AuthorityError};
+pub use certificate::{Certificate, now};
 pub use connector::{lazy_channel, resolve};
 pub use explain::explain;
 pub use files::FileError;
 pub use guard::Guard;
 pub use identity::{Identity, IdentityError};
+pub use pem::{PemError, read_certificates};
+pub use reload::Reloader;
 pub use role::{Name, Role};
 pub use token::{TOKEN_TTL_MAX, Token, TokenError};
 pub use transport::{Transport, TransportError};

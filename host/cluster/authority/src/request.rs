@@ -60,6 +60,7 @@ mod tests {
 
     use super::KeyRequest;
     use crate::{Authority, Role};
+    use aureole_ledger::CertificateOrigin;
     use std::time::Duration;
 
     #[test]
@@ -68,11 +69,12 @@ mod tests {
         let token = authority
             .token(Role::Worker, Duration::from_secs(60))
             .unwrap();
+        let origin = CertificateOrigin::Token(token.id());
         let taken = |role, name: &str, swap: bool| {
             let request = KeyRequest::new().unwrap();
             let other = KeyRequest::new().unwrap();
             let asked = if swap { &other } else { &request };
-            let (_, certificate) = authority.answer(role, name, asked.der()).unwrap();
+            let (_, certificate) = authority.answer(role, name, asked.der(), origin).unwrap();
             request
                 .identity(&token, Role::Worker, "w1", certificate)
                 .is_some()

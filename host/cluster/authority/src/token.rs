@@ -12,8 +12,9 @@
 use std::fmt;
 use std::path::Path;
 use std::str::FromStr;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
+use aureole_ledger::TokenId;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hmac::{Hmac, KeyInit as _, Mac as _};
@@ -21,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use zeroize::Zeroizing;
 
-use super::{Authority, FileError, Role, identity::cluster_of, read};
+use super::{Authority, FileError, Role, identity::cluster_of, now, read};
 
 /// The prefix of every token. The number is the version of the format.
 const PREFIX: &str = "aureole-join-1";
@@ -139,9 +140,9 @@ impl Token {
     /// An id that does not reveal the token: the first 16 hex digits of the SHA-256 of its text.
     /// The trail records certificates for this token under the actor `join-token:ID`.
     #[must_use]
-    pub fn id(&self) -> String {
-        let digest = hex::encode(Sha256::digest(self.text.as_bytes()));
-        digest.chars().take(16).collect()
+    pub fn id(&self) -> TokenId {
+        let digest: [u8; 32] = Sha256::digest(self.text.as_bytes()).into();
+        TokenId::from_bytes(digest.first_chunk().copied().unwrap_or_default())
     }
 
     /// The cluster that it joins.
@@ -289,11 +290,6 @@ fn parts(text: &str) -> Option<(Vec<u8>, Vec<u8>)> {
     };
     let read = |part| URL_SAFE_NO_PAD.decode(part).ok();
     Some((read(statement)?, read(seal)?))
-}
-
-fn now() -> u64 {
-    let elapsed = SystemTime::now().duration_since(UNIX_EPOCH);
-    elapsed.map_or(0, |elapsed| elapsed.as_secs())
 }
 
 #[cfg(test)]

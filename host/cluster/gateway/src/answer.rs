@@ -70,6 +70,7 @@ fn leaves_a_body_unread(problem: &Problem) -> bool {
         codes::request::TOO_LARGE,
         codes::plugin::TOO_LARGE,
         codes::request::TIMEOUT,
+        codes::request::PLAIN_HTTP,
         codes::access::UNAUTHENTICATED,
         codes::access::FORBIDDEN,
     ]

@@ -1,9 +1,11 @@
 //! The gateway's settings: limits on sizes, counts and times. A node starts from `Default`.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_telemetry::HttpMeters;
 use ipnet::IpNet;
+use tokio_rustls::rustls::ServerConfig;
 
 use crate::{Midnight, limits};
 
@@ -29,7 +31,9 @@ pub struct Config {
     pub requests_max: u32,
     /// Concurrent requests of one tenant; further ones get 429.
     pub tenant_requests_max: u32,
-    /// How long the head of a connection's first request may take.
+    /// The TLS settings of the port. Without them it serves plain HTTP.
+    pub tls: Option<Arc<ServerConfig>>,
+    /// How long a TLS handshake may take, and then the head of the connection's first request.
     pub head_timeout: Duration,
     /// How long a connection that has been used may be idle, the head of its next request included.
     pub idle_timeout: Duration,
@@ -83,6 +87,7 @@ impl Default for Config {
             connections_of_address_max: limits::CONNECTIONS_OF_ADDRESS_MAX,
             requests_max: limits::REQUESTS_MAX,
             tenant_requests_max: limits::REQUESTS_OF_TENANT_MAX,
+            tls: None,
             head_timeout: limits::HEAD_TIMEOUT,
             idle_timeout: limits::IDLE_TIMEOUT,
             body_pause_max: limits::BODY_PAUSE_MAX,

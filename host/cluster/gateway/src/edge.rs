@@ -148,7 +148,7 @@ fn log(response: &Response, problem: Option<&Problem>, start: Instant) {
 }
 
 /// The caller's id if it is harmless in logs and headers, else a fresh one.
-fn request_id(headers: &HeaderMap) -> String {
+pub(crate) fn request_id(headers: &HeaderMap) -> String {
     let given = headers.get(REQUEST_ID).and_then(|id| id.to_str().ok());
     match given {
         Some(id) if is_harmless(id) => id.to_owned(),

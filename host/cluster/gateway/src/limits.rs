@@ -63,7 +63,7 @@ pub const REFUSALS_MAX: usize = 1024;
 /// together can buffer 256 MiB. With a round trip of 100 ms, it still allows 2.5 MB per second.
 pub const WINDOW: u32 = 256 * 1024;
 
-/// How long the head of a connection's first request may take.
+/// How long a TLS handshake may take, and then the head of the connection's first request.
 pub const HEAD_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long a connection that has been used may be idle. Proxies and load balancers keep theirs for 60 s, and

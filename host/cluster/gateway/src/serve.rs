@@ -6,7 +6,7 @@
 //!
 //! ```text
 //! accept ▸ slot? ─no─▸ 503, close            (none is left, or none for this address)
-//!             └─yes─▸ connection ▸ router ▸ Platform
+//!             └─yes─▸ TLS handshake ▸ connection ▸ router ▸ Platform
 //! stop ▸ no more accepts ▸ waits cut short ▸ running requests end ▸ (drain_time_max) drop
 //! ```
 
@@ -15,6 +15,7 @@ mod linger;
 mod refuse;
 mod slots;
 mod stream;
+mod tls;
 
 use std::{io, pin::pin, sync::Arc, time::Duration};
 
@@ -52,7 +53,7 @@ pub async fn serve(
         Some(own) => routes::router(shared.clone()).merge(midnight::router(shared, own)),
     };
     let connections = Connections::new(router, &config, stopping.clone());
-    let busy_responder = BusyResponder::new();
+    let busy_responder = BusyResponder::new(&config);
     let mut shutdown = pin!(shutdown);
     let mut pause = PAUSE_FIRST;
     loop {

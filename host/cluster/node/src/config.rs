@@ -5,6 +5,7 @@
 mod access;
 mod cluster;
 mod depot;
+mod http;
 mod limits;
 mod midnight;
 mod origins;
@@ -16,16 +17,15 @@ mod webhooks;
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use aureole_prover::{K_MAX, ProverKind};
-use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
 pub use access::{Access, TokenIssuer};
 pub use cluster::{Cluster, Founding, NodeRole, Tls};
 pub use depot::{Depot, S3};
+pub use http::Http;
 pub use limits::Limits;
 pub use midnight::Midnight;
 pub use services::{Archive, Cache, ServiceUrl, Span};
@@ -85,25 +85,6 @@ pub struct Config {
     pub traces: Traces,
     /// Logging.
     pub log: Log,
-}
-
-/// The REST API.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct Http {
-    /// Address and port; port 0 takes a free one.
-    pub listen: SocketAddr,
-    /// Networks of the reverse proxies in front of the node, such as `10.0.0.0/8`. Only their
-    /// X-Forwarded-For is trusted, and the address in it appears in log lines. Any other address
-    /// may hold at most half of the connections.
-    pub trusted_proxies: Vec<IpNet>,
-    /// The origins whose web pages may call the API, written as in `midnight.origins`. Default: none.
-    pub origins: Vec<String>,
-    /// How long a connection may be idle between two requests, in milliseconds. It must exceed the
-    /// proxy's idle timeout, or the proxy sometimes answers 502.
-    pub idle_ms: u64,
-    /// Whether this gateway verifies its callers' proofs. Otherwise the leader does.
-    pub verify: bool,
 }
 
 /// Proving.
@@ -261,18 +242,6 @@ impl Default for Config {
             metrics: Metrics::default(),
             traces: Traces::default(),
             log: Log::default(),
-        }
-    }
-}
-
-impl Default for Http {
-    fn default() -> Self {
-        Self {
-            listen: SocketAddr::from(([127, 0, 0, 1], 8080)),
-            trusted_proxies: Vec::new(),
-            origins: Vec::new(),
-            idle_ms: 75_000,
-            verify: false,
         }
     }
 }
@@ -470,6 +439,7 @@ mod tests {
         config.cluster.snapshot_entries = Some(std::num::NonZeroU32::MIN);
         config.cluster.heartbeat_ms = Some(200);
         config.tls.dir = path();
+        (config.http.certificate_file, config.http.key_file) = (path(), path());
         let depot = "reserve_bytes = 1\n[s3]\nurl = 'x'\nendpoint = 'x'\nregion = 'x'\n\
                      access_key_id = 'x'\naccess_key_id_file = 'x'\nsecret_key_file = 'x'";
         config.depot = toml::from_str(depot).unwrap();

@@ -15,7 +15,7 @@ use aureole_api::internal::v1::enrol_client::EnrolClient;
 use aureole_api::internal::v1::enrol_server::{self, EnrolServer};
 use aureole_api::internal::v1::{SignReply, SignRequest};
 use aureole_coordinator::Coordinator;
-use aureole_ledger::Act;
+use aureole_ledger::{Act, CertificateOrigin, TokenId};
 use tonic::{Code, Request, Response, Status};
 
 use crate::config::{Config, NodeRole};
@@ -109,11 +109,16 @@ impl enrol_server::Enrol for EnrolService {
         let role = signer.authority.accept(&token).map_err(refused)?;
         let (name, certificate) = signer
             .authority
-            .answer(role, &request.name, &request.request)
+            .answer(
+                role,
+                &request.name,
+                &request.request,
+                CertificateOrigin::Token(token.id()),
+            )
             .map_err(|error| Status::invalid_argument(error.to_string()))?;
         tracing::info!(%name, "signed a certificate for a join token");
         let name = name.to_string();
-        let actor = format!("join-token:{}", token.id());
+        let actor = format!("{}{}", TokenId::ACTOR, token.id());
         // Record before replying, so that a caller that disconnects early gets no unrecorded
         // certificate.
         let signed = Act::CertificateSigned { name };

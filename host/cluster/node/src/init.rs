@@ -22,6 +22,8 @@ pub struct Plan {
     /// Where each coordinator serves the REST API. A coordinator without an entry does not serve
     /// it.
     pub http: Vec<SocketAddr>,
+    /// Whether they serve it with TLS, and get certificates for that.
+    pub https: bool,
     /// How many workers get a certificate, named `worker-1` and so on.
     pub workers: u32,
     /// Whether the coordinators sign certificates for join tokens, with copies of the authority's key.
@@ -104,6 +106,8 @@ pub fn init_cluster(folder: &Path, plan: &Plan) -> Result<NewCluster, InitError>
     let coordinators = coordinators.collect::<Result<Vec<_>, _>>()?;
     let workers = (1..=plan.workers).map(|number| worker(&folder, plan, number));
     let workers = workers.collect::<Result<Vec<_>, _>>()?;
+    let hosts = (0..count).map(|index| Authority::api_names(&api_hosts(plan, index)));
+    let hosts = hosts.collect::<Result<Vec<_>, _>>()?;
     let authority = Authority::new()?;
     authority.store(&folder)?;
     let admin = folder.join("admin");
@@ -120,7 +124,7 @@ pub fn init_cluster(folder: &Path, plan: &Plan) -> Result<NewCluster, InitError>
         workers: Vec::new(),
         admin,
     };
-    for (number, mut config) in (1..).zip(coordinators) {
+    for ((number, mut config), hosts) in (1..).zip(coordinators).zip(hosts) {
         if config.is(NodeRole::Gateway) {
             config.access.bootstrap_key = Some(first.hash().to_string());
         }
@@ -130,6 +134,9 @@ pub fn init_cluster(folder: &Path, plan: &Plan) -> Result<NewCluster, InitError>
         authority
             .issue(Role::Coordinator, &name)?
             .store(&config.tls_dir())?;
+        if config.http.tls {
+            authority.issue_api(&hosts, &config.tls_dir())?;
+        }
         if plan.enrol {
             authority.store(&config.tls_dir())?;
         }
@@ -142,6 +149,24 @@ pub fn init_cluster(folder: &Path, plan: &Plan) -> Result<NewCluster, InitError>
         created.workers.push(write(&config)?);
     }
     Ok(created)
+}
+
+/// The hosts under which clients reach a coordinator's API with TLS: that of its internal address, and the one
+/// that it listens on.
+fn api_hosts(plan: &Plan, index: usize) -> Vec<String> {
+    let Some(listen) = plan.http.get(index).filter(|_| plan.https) else {
+        return Vec::new();
+    };
+    let internal = plan
+        .coordinators
+        .get(index)
+        .and_then(|it| it.rsplit_once(':'));
+    let listen = Some(listen.ip()).filter(|ip| !ip.is_unspecified());
+    let internal = internal.map(|(host, _)| host.to_owned());
+    internal
+        .into_iter()
+        .chain(listen.map(|ip| ip.to_string()))
+        .collect()
 }
 
 fn worker(folder: &Path, plan: &Plan, number: u32) -> Result<Config, ConfigError> {
@@ -168,6 +193,7 @@ fn coordinator(folder: &Path, plan: &Plan, index: usize) -> Result<Config, Confi
     if let Some(listen) = plan.http.get(index) {
         config.roles.insert(NodeRole::Gateway);
         config.http.listen = *listen;
+        config.http.tls = plan.https;
     }
     config.tls.enrol = plan.enrol;
     config.cluster.id = Some(id);
@@ -201,7 +227,7 @@ mod tests {
 
     use super::{InitError, Plan, init_cluster};
     use crate::config::Config;
-    use crate::tls::{Authority, Identity, Role};
+    use crate::tls::{ApiCertificate, Authority, Identity, Role};
 
     fn plan(coordinators: &[&str]) -> Plan {
         Plan {
@@ -238,6 +264,24 @@ mod tests {
         assert_eq!(worker.cluster.coordinators, plan.coordinators);
         Identity::load(&worker.tls_dir(), Role::Worker).unwrap();
         Identity::load(&created.admin, Role::Admin).unwrap();
+    }
+
+    #[test]
+    fn an_apis_certificate_has_its_coordinators_name_and_address_and_loopback() {
+        let folder = tempfile::tempdir().unwrap();
+        let plan = Plan {
+            http: vec!["10.0.0.1:8080".parse().unwrap()],
+            https: true,
+            ..plan(&["one.example:7400"])
+        };
+        let created = init_cluster(folder.path(), &plan).unwrap();
+        let config = Config::load(&created.coordinators[0]).unwrap();
+        let certificate = ApiCertificate::open(config.api_files())
+            .unwrap()
+            .certificate();
+        let hosts = ["one.example", "10.0.0.1", "localhost", "127.0.0.1", "::1"];
+        assert_eq!(certificate.hosts(), hosts);
+        assert!(config.http.has_tls() && certificate.name().is_none());
     }
 
     #[test]

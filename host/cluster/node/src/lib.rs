@@ -10,6 +10,7 @@
 //! The node connects the other crates and leaves the decisions to them.
 
 mod archivist;
+mod certificates;
 mod config;
 mod descriptors;
 mod enrol;

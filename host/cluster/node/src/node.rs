@@ -5,6 +5,7 @@ mod bucket;
 mod ceremony;
 mod coordinator;
 mod disk;
+mod gateway;
 mod midnight;
 mod params;
 mod runtimes;
@@ -14,14 +15,11 @@ mod worker;
 
 use std::io;
 use std::net::SocketAddr;
-use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use aureole_gateway::{Limiter, MemoryLimiter, Rates};
-use aureole_ledger::TenantId;
 use aureole_store::{Cache, SharedBlobs};
 use aureole_telemetry::Meters;
 use aureole_worker::{ChildCommand, ProversConfig, SandboxesConfig, Setup, Worker, cores};
@@ -30,16 +28,16 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use self::coordinator::Member;
+use self::gateway::Listeners;
+use crate::certificates::OwnCertificates;
 use crate::config::{Config, ConfigError, Founding, NodeRole};
-use crate::descriptors;
 use crate::first_party::{self, Registration};
 use crate::hot::TaskCache;
 use crate::memory;
 use crate::metrics::{self, Sources};
-use crate::rates::SharedLimiter;
 use crate::relay::{AuthCache, Local, Relay};
 use crate::tls::{
-    AuthorityError, Identity, IdentityError, Role, Transport, TransportError, resolve,
+    AuthorityError, Identity, IdentityError, PemError, Role, Transport, TransportError, resolve,
 };
 
 /// How long a cluster's start waits for the first-party plugins. Two slow cores prepare them in a third of it.
@@ -81,6 +79,12 @@ pub enum StartError {
     /// This process's certificate cannot be used.
     #[error("this process's certificate cannot be used")]
     Identity(#[from] IdentityError),
+    /// The API's certificate or key cannot be used.
+    #[error("cannot serve HTTPS with http.certificate_file and http.key_file")]
+    Https(#[source] PemError),
+    /// The TLS library refuses its settings.
+    #[error("cannot set up TLS")]
+    Tls(#[from] tokio_rustls::rustls::Error),
     /// The configuration cannot be used.
     #[error(transparent)]
     Config(#[from] ConfigError),
@@ -125,8 +129,8 @@ pub enum StartError {
 /// A running process of a cluster, or a whole node.
 #[derive(Debug)]
 pub struct Node {
-    http_addr: Option<SocketAddr>,
-    midnight_addr: Option<SocketAddr>,
+    url: Option<String>,
+    midnight_url: Option<String>,
     midnight_requests: midnight::Requests,
     member: Option<Member>,
     worker: Option<Worker>,
@@ -155,17 +159,13 @@ impl Node {
         };
         let administrator = auth_cache.administrator();
         // Bind first: a second node with the same address must fail before it touches the folder.
-        let listener = match config.is(NodeRole::Gateway) {
-            true => Some(bind(config.http.listen).await?),
-            false => None,
-        };
+        let listeners = Listeners::bind(&config).await?;
         let collector = match config.metrics.listen {
             Some(address) => Some(bind(address).await?),
             None => None,
         };
-        let wallets = midnight::bind(&config).await?;
-        let midnight_addr = address_of(wallets.as_ref());
-        let http_addr = address_of(listener.as_ref());
+        let urls = listeners.as_ref().map(|it| it.urls(&config));
+        let [url, midnight_url] = urls.unwrap_or_default();
         let metrics_addr = address_of(collector.as_ref());
         // Without a metrics listener, nothing is counted.
         let meters = match collector {
@@ -177,6 +177,12 @@ impl Node {
         resolve_coordinators(&config, &transport);
         sources.certificate_ends = transport.certificate_ends();
         let stop = CancellationToken::new();
+        let api_certificate = listeners.as_ref().and_then(|it| it.certificate.clone());
+        let certificates = Arc::new(OwnCertificates::new(api_certificate));
+        tokio::spawn(
+            stop.clone()
+                .run_until_cancelled_owned(certificates.reload()),
+        );
         let cache = config.cache.open()?;
         let speeds = aureole_coordinator::Speeds::default();
         disk::remove_abandoned_files(&config);
@@ -241,7 +247,7 @@ impl Node {
             };
             tokio::spawn(sharing.run(stop.clone()));
         }
-        if listener.is_some() {
+        if listeners.is_some() {
             sources.platform = Some(relay.clone());
         }
         // Before the first request, which must find the plugins pending.
@@ -256,34 +262,27 @@ impl Node {
         let administrator = sources.platform.clone().zip(administrator);
         let pending = relay.first_party.clone();
         let first_party = first_party::register(&config, administrator, pending, &stop);
-        let gateway = listener.map(|listener| {
-            let limiter = limiter(&config, cache);
-            let settings = gateway_config(&config, &meters, midnight);
-            let wallets = wallets.map(|it| (it, config.midnight.tenant.clone()));
-            tokio::spawn(serve(
-                listener,
-                wallets,
-                relay,
-                limiter,
-                settings,
-                gateway_stop.clone(),
-            ))
+        let gateway = listeners.map(|listeners| {
+            let settings = gateway::settings(&config, &meters, midnight);
+            listeners.serve(&config, settings, &relay, cache, &gateway_stop)
         });
         if let Some(blobs) = blobs {
             params::make_missing(&config, blobs, first_party.clone(), &stop)?;
         }
         let metrics = collector
             .map(|collector| tokio::spawn(metrics::serve(collector, sources, stop.clone())));
+        let authority =
+            |url: &str| Some(tracing::field::display(url.split_once("//")?.1.to_owned()));
         tracing::info!(
-            address = http_addr.map(tracing::field::display),
+            address = url.as_deref().and_then(authority),
             metrics = metrics_addr.map(tracing::field::display),
-            midnight = midnight_addr.map(tracing::field::display),
+            midnight = midnight_url.as_deref().and_then(authority),
             data = %config.data_dir.display(),
             "the node is ready"
         );
         Ok(Self {
-            http_addr,
-            midnight_addr,
+            url,
+            midnight_url,
             midnight_requests,
             metrics_addr,
             member,
@@ -303,16 +302,16 @@ impl Node {
         self.metrics_addr
     }
 
-    /// The address for Midnight's wallets, if there is one.
+    /// The URL for Midnight's wallets, if there is one.
     #[must_use]
-    pub fn midnight_addr(&self) -> Option<SocketAddr> {
-        self.midnight_addr
+    pub fn midnight_url(&self) -> Option<&str> {
+        self.midnight_url.as_deref()
     }
 
-    /// Where the REST API listens, if this process serves it.
+    /// The URL of the API, if this process serves it.
     #[must_use]
-    pub fn http_addr(&self) -> Option<SocketAddr> {
-        self.http_addr
+    pub fn url(&self) -> Option<&str> {
+        self.url.as_deref()
     }
 
     /// Waits up to a minute for a new cluster's first-party plugins, because its other gateways do not
@@ -446,76 +445,8 @@ fn relay(
     }
 }
 
-/// Serves the API, and Midnight's wallets as one tenant, until `stop` is cancelled.
-async fn serve(
-    api: TcpListener,
-    wallets: Option<(TcpListener, TenantId)>,
-    relay: Arc<Relay>,
-    limiter: Arc<dyn Limiter>,
-    mut settings: aureole_gateway::Config,
-    stop: CancellationToken,
-) {
-    let mut listeners = vec![(api, settings.clone())];
-    if let (Some((listener, tenant)), Some(midnight)) = (wallets, &mut settings.midnight) {
-        midnight.tenant = Some(tenant);
-        listeners.push((listener, settings));
-    }
-    let mut served = Vec::new();
-    for (listener, settings) in listeners {
-        let (relay, limiter) = (relay.clone(), limiter.clone());
-        served.push(aureole_gateway::serve(
-            listener,
-            relay,
-            limiter,
-            settings,
-            stop.cancelled(),
-        ));
-    }
-    futures::future::join_all(served).await;
-}
-
-fn gateway_config(
-    config: &Config,
-    meters: &Meters,
-    midnight: Option<aureole_gateway::Midnight>,
-) -> aureole_gateway::Config {
-    let ordinary = aureole_gateway::Config::default();
-    let listeners = 1 + u32::from(config.midnight.listen.is_some());
-    let connections =
-        descriptors::connections("http", listeners * ordinary.connections_max).div_ceil(listeners);
-    aureole_gateway::Config {
-        midnight,
-        connections_max: connections,
-        connections_of_address_max: (connections / 2).max(1),
-        trusted_proxies: config.http.trusted_proxies.clone(),
-        origins: config.http.origins.clone(),
-        first_party: first_party::all,
-        idle_timeout: Duration::from_millis(config.http.idle_ms),
-        meters: meters.http(),
-        tenant_requests_max: match config.access.tenant_requests {
-            0 => u32::MAX,
-            most => most,
-        },
-        ..ordinary
-    }
-}
-
-fn limiter(config: &Config, cache: Option<Cache>) -> Arc<dyn Limiter> {
-    match cache {
-        Some(cache) => Arc::new(SharedLimiter::new(cache, rates(config))),
-        None => Arc::new(MemoryLimiter::new(rates(config))),
-    }
-}
-
 fn address_of(listener: Option<&TcpListener>) -> Option<SocketAddr> {
     listener.and_then(|listener| listener.local_addr().ok())
-}
-
-fn rates(config: &Config) -> Rates {
-    Rates {
-        tenant: NonZeroU32::new(config.access.tenant_rate),
-        key: NonZeroU32::new(config.access.key_rate),
-    }
 }
 
 async fn bind(address: SocketAddr) -> Result<TcpListener, StartError> {

@@ -136,6 +136,9 @@ enum Bench {
         /// Seconds for each measurement
         #[arg(long, default_value_t = 15)]
         seconds: u32,
+        /// Also measure a node with HTTPS, by turns
+        #[arg(long)]
+        tls: bool,
     },
     /// Time of a plugin's calls during each attack of the hostile catalogue, compared with the
     /// calls alone
@@ -228,7 +231,10 @@ fn all(quick: bool) -> Vec<Bench> {
         Bench::Queue { clients: 64 },
         Bench::Scale { proofs: of(20, 4) },
         Bench::Failover { kills: of(10, 2) },
-        Bench::Api { seconds: of(15, 3) },
+        Bench::Api {
+            seconds: of(15, 3),
+            tls: false,
+        },
     ];
     if !quick {
         benches.push(Bench::Keys { k: 20 });
@@ -371,7 +377,11 @@ impl Bench {
                     arguments,
                 }
             }
-            Self::Api { seconds } => own("api", seconds),
+            Self::Api { seconds, tls } => {
+                let mut program = own("api", seconds);
+                program.arguments.extend(tls.then(|| "tls".to_owned()));
+                program
+            }
             Self::Neighbour { calls } => own("neighbour", calls),
             Self::Failover { kills } => own("failover", kills),
             Self::Scale { proofs } => own("scale", proofs),

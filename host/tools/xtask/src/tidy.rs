@@ -185,7 +185,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/cluster/webhooks", &["ledger"]),
     (
         "host/cluster/authority",
-        &["coordinator", "files", "gateway", "store"],
+        &["coordinator", "files", "gateway", "ledger", "store"],
     ),
     (
         "host/cluster/desk",

@@ -127,6 +127,7 @@ fn lay(folder: &Path, nodes: u32, workers: u32, params: PathBuf) -> anyhow::Resu
     let plan = Plan {
         coordinators: internal.iter().map(ToString::to_string).collect(),
         http: http.to_vec(),
+        https: false,
         workers,
         enrol: false,
         origin: None,

@@ -89,7 +89,7 @@ class Transport:
     def __init__(self, settings: Settings, timeout: float) -> None:
         self._settings = settings
         self._timeout = timeout
-        self._tls: ssl.SSLContext | None = None
+        self._tls: ssl.SSLContext | None = settings.tls
 
     @contextlib.asynccontextmanager
     async def open(

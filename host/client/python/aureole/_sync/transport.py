@@ -53,8 +53,12 @@ class Transport:
         """Sends a request. `patience` is the time that the node may work before it answers."""
         node = self._settings.node
         route = _wire.route(self._settings, path, headers, body)
-        kind = http.client.HTTPSConnection if node.tls or route.connect_to.tls else http.client.HTTPConnection
-        connection = kind(route.connect_to.host, route.connect_to.port, timeout=self._timeout)
+        host, port, tls = route.connect_to.host, route.connect_to.port, self._settings.tls
+        connection = (
+            http.client.HTTPSConnection(host, port, timeout=self._timeout, context=tls)
+            if node.tls or route.connect_to.tls
+            else http.client.HTTPConnection(host, port, timeout=self._timeout)
+        )
         if route.tunnel:
             connection.set_tunnel(node.host, node.port, self._settings.proxy_headers)
         with _wire.connection_errors(self._settings.url), contextlib.closing(connection):

@@ -1,5 +1,5 @@
-//! One connection: HTTP/1.1 or cleartext HTTP/2, with a deadline for everything that a peer can
-//! delay.
+//! One connection: HTTP/1.1 or HTTP/2, with or without TLS, and with a deadline for everything that a
+//! peer can delay.
 //!
 //! hyper's own header timeout covers HTTP/1 once the protocol is known. It misses a peer that sends
 //! nothing, opens no HTTP/2 stream, or does not read its response. This module covers those cases.
@@ -8,7 +8,7 @@
 //! takes longer than [`Config::flush_time_max`]. Frames that are not requests do not reset these
 //! timers.
 
-use std::{convert::Infallible, net::IpAddr, pin::pin, time::Duration};
+use std::{convert::Infallible, io, net::IpAddr, pin::pin, time::Duration};
 
 use axum::{Router, body::Body};
 use hyper::{Request, body::Incoming, service::service_fn};
@@ -17,21 +17,30 @@ use hyper_util::{
     server::conn::auto,
 };
 use tokio::{net::TcpStream, sync::watch, task::coop::unconstrained, time::timeout};
-use tokio_util::sync::CancellationToken;
+use tokio_rustls::{TlsAcceptor, server::TlsStream};
+use tokio_util::{either::Either, sync::CancellationToken};
 use tower::ServiceExt as _;
 
 use super::{
-    linger::{RecoverableStream, linger},
+    linger::{RecoverableStream, StreamHandle, linger},
     slots::Slot,
     stream::{Streaming, hold},
+    tls,
 };
 use crate::{Config, client_address::Peer, limits, tenant_connections::ConnectionUsers};
 
+/// A connection after its handshake, if it has one.
+type Stream = Either<RecoverableStream, Box<TlsStream<RecoverableStream>>>;
+
+/// A connection, the handle that recovers its socket, and the router for its requests.
+type Opened = (Stream, StreamHandle, Router);
+
 /// The state shared by all connections.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(super) struct Connections {
     builder: auto::Builder<TokioExecutor>,
     router: Router,
+    tls: Option<TlsAcceptor>,
     stopping: CancellationToken,
     dropping: CancellationToken,
     head_max: Duration,
@@ -90,6 +99,10 @@ impl Connections {
         Self {
             builder,
             router,
+            tls: config
+                .tls
+                .as_ref()
+                .map(|it| tls::acceptor(it, &["h2", "http/1.1"])),
             stopping,
             dropping: CancellationToken::new(),
             head_max: config.head_timeout,
@@ -124,8 +137,20 @@ impl Connections {
             tracing::debug!(%error, "the connection went away at once");
             return;
         }
-        let (recoverable, handle) = RecoverableStream::new(stream);
-        let ended = self.drive(recoverable, peer).await;
+        let opened = match &self.tls {
+            Some(acceptor) => tokio::select! {
+                () = self.stopping.cancelled() => return,
+                opened = timeout(self.head_max, self.handshake(acceptor, stream)) => {
+                    opened.unwrap_or_else(|late| Err(late.into()))
+                }
+            },
+            None => Ok(plain(stream, self.router.clone())),
+        };
+        let (stream, handle, router) = match opened {
+            Ok(opened) => opened,
+            Err(error) => return tracing::debug!(%error, %peer, "a TLS handshake failed"),
+        };
+        let ended = self.drive(stream, router, peer).await;
         if let (Ended::Itself, Some(stream)) = (ended, handle.take_back()) {
             tokio::select! {
                 () = self.dropping.cancelled() => {}
@@ -134,9 +159,19 @@ impl Connections {
         }
     }
 
-    async fn drive(&self, stream: RecoverableStream, peer: IpAddr) -> Ended {
+    /// Makes the handshake. A client without TLS gets a router that only says so.
+    async fn handshake(&self, acceptor: &TlsAcceptor, stream: TcpStream) -> io::Result<Opened> {
+        if !tls::begins_handshake(&stream).await? {
+            return Ok(plain(stream, tls::refusing_plain_http()));
+        }
+        let (stream, handle) = RecoverableStream::new(stream);
+        let stream = Box::new(acceptor.accept(stream).await?);
+        Ok((Either::Right(stream), handle, self.router.clone()))
+    }
+
+    async fn drive(&self, stream: Stream, router: Router, peer: IpAddr) -> Ended {
         let activity = Activity(watch::Sender::new(Requests::default()));
-        let (router, stall_max) = (self.router.clone(), self.stall_max);
+        let stall_max = self.stall_max;
         let service = service_fn({
             let activity = activity.clone();
             let users = ConnectionUsers::default();
@@ -183,6 +218,11 @@ impl Connections {
             connection.as_mut().graceful_shutdown();
         }
     }
+}
+
+fn plain(stream: TcpStream, router: Router) -> Opened {
+    let (stream, handle) = RecoverableStream::new(stream);
+    (Either::Left(stream), handle, router)
 }
 
 // === impl Activity ===

@@ -8,6 +8,7 @@ use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     time::timeout,
 };
+use tokio_rustls::rustls;
 
 use crate::house::{AUTH, CIRCUIT};
 use crate::wire::{PATIENCE, last_reply, server, server_with};
@@ -340,4 +341,43 @@ async fn a_peer_that_does_not_read_its_answer_is_dropped() {
         .await
         .expect("the slot is still taken");
     drop(deaf);
+}
+
+#[tokio::test]
+async fn a_handshake_counts_as_a_connection_until_its_deadline() {
+    // The handshake never gets far enough to need a certificate.
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let tls = rustls::ServerConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth()
+        .with_cert_resolver(Arc::new(rustls::server::ResolvesServerCertUsingSni::new()));
+    let one = Config {
+        tls: Some(Arc::new(tls)),
+        connections_max: 1,
+        ..Config::default()
+    };
+    let begun = async |server: &crate::wire::Server| {
+        let mut stream = server.connect().await;
+        stream.write_all(&[0x16, 3, 1]).await.unwrap();
+        stream
+    };
+    let server = server_with(Config {
+        head_timeout: PATIENCE,
+        ..one.clone()
+    })
+    .await;
+    let _stalled = begun(&server).await;
+    let mut second = server.connect().await;
+    second.write_all(b"GET / HTTP/1.1\r\n\r\n").await.unwrap();
+    assert_eq!(last_reply(second).await.status, 503);
+
+    let server = server_with(Config {
+        head_timeout: Duration::from_millis(50),
+        ..one
+    })
+    .await;
+    let mut stalled = begun(&server).await;
+    let closed = timeout(PATIENCE, stalled.read_to_end(&mut Vec::new())).await;
+    assert!(closed.is_ok(), "it is still connected");
 }

@@ -20,6 +20,9 @@ pub struct Midnight {
     pub enabled: bool,
     /// The address that serves these routes without API keys. Default: none.
     pub listen: Option<SocketAddr>,
+    /// Whether that address serves HTTPS, with the API's certificate.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub tls: bool,
     /// The tenant of all requests at that address.
     pub tenant: TenantId,
     /// The folder of the built-in circuits. Default: [`Self::CIRCUITS`] below `params_dir`.
@@ -45,6 +48,7 @@ impl Default for Midnight {
         Self {
             enabled: false,
             listen: None,
+            tls: false,
             tenant: TenantId::default(),
             circuits_dir: None,
             keep_proofs: false,

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use super::Config;
+use crate::tls::{API_CERTIFICATE, API_KEY};
 
 // === impl Config ===
 
@@ -14,6 +15,13 @@ impl Config {
             .dir
             .clone()
             .unwrap_or_else(|| self.data_dir.join("tls"))
+    }
+
+    /// The files of the API's certificate and of its key.
+    pub(crate) fn api_files(&self) -> [PathBuf; 2] {
+        let (certificate, key) = (&self.http.certificate_file, &self.http.key_file);
+        [(certificate, API_CERTIFICATE), (key, API_KEY)]
+            .map(|(given, name)| given.clone().unwrap_or_else(|| self.tls_dir().join(name)))
     }
 
     /// The file of the coordinators' shared secret.

@@ -75,8 +75,13 @@ pub(super) fn start(
         return Ok(None);
     };
     if let Some(address) = own.listen.filter(|address| !address.ip().is_loopback()) {
+        let lacks = if own.tls {
+            "API keys"
+        } else {
+            "API keys or TLS"
+        };
         tracing::warn!(%address, tenant = %own.tenant,
-            "Midnight's listener is open to the network, without API keys or TLS: restrict who reaches it");
+            "Midnight's listener is open to the network, without {lacks}: restrict who reaches it");
     }
     // By digest, so that no tenant's plugin of the same name gets the preimages.
     let plugin = PluginRef::Digest(*Digest::of(ZKIR).as_bytes());

@@ -1,0 +1,8 @@
+//! Certificates as operators and clients meet them: HTTPS, revocation, renewal and a new authority.
+
+#![allow(
+    clippy::indexing_slicing,
+    reason = "a missing field of a document is null, which fails the comparison"
+)]
+
+mod https;
