@@ -90,9 +90,9 @@ impl Arrivals {
             is_accepted,
             task: task.clone(),
         });
-        if !is_accepted || padding < self.large_bytes {
+        let Some(task) = task.filter(|_| padding >= self.large_bytes) else {
             return Ok(());
-        }
+        };
         let names = cluster.coordinators();
         let is_on_majority = |folder: &str, levels, test: &dyn Fn(&fs::DirEntry) -> bool| {
             let servers = names.iter().filter_map(|name| cluster.server(name).ok());
@@ -102,21 +102,17 @@ impl Arrivals {
         let sizes = padding as u64..(padding + SIZE_STEP) as u64;
         let is_input =
             |file: &fs::DirEntry| file.metadata().is_ok_and(|it| sizes.contains(&it.len()));
-        ensure!(
-            cluster.layout().store == Store::Minio || is_on_majority("depot/blobs", 1, &is_input),
-            "the input of {task:?} was acknowledged before a majority had it"
-        );
-        let Some(task) = task else {
-            return Ok(());
-        };
         let is_key = |file: &fs::DirEntry| file.file_name().to_string_lossy().starts_with(&task);
-        // A key is destroyed when its task ends, so only a task that is still unfinished afterwards shows a fault.
-        if !is_on_majority("vault/keys", 0, &is_key)
+        let has_key = is_on_majority("vault/keys", 0, &is_key);
+        let has_input =
+            cluster.layout().store == Store::Minio || is_on_majority("depot/blobs", 1, &is_input);
+        // Both are removed when their task ends, so only a task that is still unfinished afterwards shows a fault.
+        if !(has_key && has_input)
             && let Ok(now) = cluster.client(gateway)?.task(&task, Duration::ZERO).await
         {
             ensure!(
                 now.state.is_final(),
-                "the key of {task} was acknowledged before a majority had it"
+                "{task} was acknowledged too early. On a majority: key {has_key}, input {has_input}"
             );
         }
         Ok(())

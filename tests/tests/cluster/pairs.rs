@@ -2,6 +2,7 @@
 //!
 //! Whatever the faults, a majority has each input before it is acknowledged, every acknowledged task ends, and the
 //! leader changes at most three times. If at most one coordinator is hampered, work also flows while the faults last.
+//! `AUREOLE_PAIR` repeats the pairs whose printed line has these words.
 //!
 //! ```sh
 //! AUREOLE_PAIRS=60 cargo test --workspace --test cluster pairs::seeded -- --nocapture
@@ -186,6 +187,9 @@ async fn seeded_pairs_of_faults_lose_nothing() -> anyhow::Result<()> {
         pairs.extend(FAULTS[..at].iter().map(|other| [*other, one]));
     }
     pairs.sort_by_cached_key(|_| random.number());
+    if let Ok(words) = env::var("AUREOLE_PAIR") {
+        pairs.retain(|pair| format!("{pair:?}").contains(&words));
+    }
     let run = |pair: [Fault; 2]| {
         let side_by_side = asked.is_some();
         async move {
