@@ -268,6 +268,8 @@ pub(crate) async fn hand_over_on_trial(group: Arc<Group>) {
             && let Some(heir) = group.best_heir(group.timeouts.member_silence()).await
         {
             group.hand_over(heir, &trouble.to_string()).await;
+            // A try that fails has held up the proposals, so the next one needs a new streak.
+            streaks.clear();
             if term != group.term() {
                 trials.record(Trial {
                     term,
