@@ -143,13 +143,42 @@ async fn check_row(steps: &str, [verifies, proves, downloads]: [bool; 3]) -> any
     Ok(())
 }
 
+/// Each row's change, and whether it leaves verifying, proving and downloading.
+fn table() -> anyhow::Result<Vec<(&'static str, [bool; 3])>> {
+    let (_, table) = MANUAL.split_once("| after | verify").context("no table")?;
+    let rows = table.lines().skip(2).take_while(|row| !row.is_empty());
+    let rows = rows.map(|row| Vec::from_iter(row.split('|').map(str::trim)));
+    Ok(Vec::from_iter(rows.map(|cells| {
+        (cells[1], [2, 3, 4].map(|column| cells[column] == "yes"))
+    })))
+}
+
 #[tokio::test]
 async fn after_each_change_another_tenant_can_do_what_the_manual_says() -> anyhow::Result<()> {
-    let (_, table) = MANUAL.split_once("| after | verify").context("no table")?;
-    for row in table.lines().skip(2).take_while(|row| !row.is_empty()) {
-        let cells = Vec::from_iter(row.split('|').map(str::trim));
-        let allowed = [2, 3, 4].map(|column| cells[column] == "yes");
-        check_row(cells[1], allowed).await.context(row)?;
+    for (steps, allowed) in table()? {
+        check_row(steps, allowed).await.context(steps)?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn sequences_of_changes_leave_what_each_of_their_rows_leaves() -> anyhow::Result<()> {
+    const AGAIN: &str = "retiring, then restoring";
+    let table = table()?;
+    for sequence in [
+        &[AGAIN, "retiring"][..],
+        &[AGAIN, AGAIN, AGAIN],
+        &[AGAIN, "retiring by one of two owners"],
+        &["`use_only`", AGAIN, "retiring"],
+        &["a new version", AGAIN, "retiring"],
+        &[AGAIN, "unsharing", "retiring"],
+        &[AGAIN, "retiring, then unsharing"],
+        &["unsharing", AGAIN, "retiring"],
+    ] {
+        let rows = table.iter().filter(|(steps, _)| sequence.contains(steps));
+        let allowed = [0, 1, 2].map(|column| rows.clone().all(|(_, row)| row[column]));
+        let steps = sequence.join(", then ");
+        check_row(&steps, allowed).await.context(steps)?;
     }
     Ok(())
 }

@@ -245,3 +245,28 @@ fn a_retirement_keeps_the_readers_of_earlier_circuits_from_level_11_on() {
         );
     }
 }
+
+#[test]
+fn a_second_retirement_keeps_the_share_but_adds_no_circuit_to_it_from_level_12_on() {
+    for (level, is_kept) in [(11, false), (LEVEL, true)] {
+        let (mut ledger, earlier) = Ledger::with_circuit();
+        accept(&mut ledger, RaiseLevel { level });
+        accept(
+            &mut ledger,
+            share("default", "component", Visibility::Public),
+        );
+        accept(&mut ledger, retire("component"));
+        accept(&mut ledger, upload("default", "component"));
+        ledger.now += 1;
+        let later = ledger.circuit_command("component", "later", 7);
+        accept(&mut ledger, later);
+        accept(&mut ledger, retire("component"));
+        let read_by = |name| {
+            let (state, reader) = (&ledger.state, tenant(name));
+            let read = state.circuits().filter(|it| state.may_read(&reader, it));
+            Vec::from_iter(read.map(|it| it.id))
+        };
+        assert_eq!(read_by("acme"), Vec::from_iter(is_kept.then_some(earlier)));
+        assert_eq!(read_by("default").len(), 2);
+    }
+}
