@@ -84,8 +84,10 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/aureole}
             - {name: config, mountPath: /etc/aureole, readOnly: true}
-            # Its own certificate, of those in the secret.
+            # Its own files, of those in the secret.
             - {name: tls, mountPath: /run/aureole/tls, subPathExpr: $(POD_NAME), readOnly: true}
+            # Kubernetes never updates a subPath, so the certificates come from a mount of the whole secret.
+            - {name: tls, mountPath: /run/aureole/certificates, readOnly: true}
             - {name: services, mountPath: /run/aureole/services, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:

@@ -22,7 +22,9 @@ mod task;
 mod webhook;
 
 pub(crate) use admin::{Admin, Key, KeyRole, Limit, QuotaChanges, Quotas, Tenant};
-pub(crate) use cluster::{Cluster, CoordinatorAccess, JoinToken, Role, Serve, duration};
+pub(crate) use cluster::{
+    Cluster, CoordinatorAccess, JoinToken, Revocable, Role, Serve, duration,
+};
 pub(crate) use plugin::Plugin;
 pub(crate) use receipts::{Receipts, VerifyingKey, Worker};
 pub(crate) use task::{List, Order, PastTime, Submit, Task};

@@ -6,3 +6,6 @@
 )]
 
 mod https;
+mod kit;
+mod renewal;
+mod revocation;

@@ -159,7 +159,7 @@ secret_file = "/run/aureole/tls/secret"
 {{- end }}
 
 [tls]
-dir = "/run/aureole/tls"
+dir = "/run/aureole/certificates/aureole-coordinator-{{ .index }}"
 
 [http]
 listen = "[::]:8080"

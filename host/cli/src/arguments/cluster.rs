@@ -75,7 +75,7 @@ pub(crate) enum Cluster {
         /// Workers to make certificates for
         #[arg(long, value_name = "N", default_value_t = 0)]
         workers: u32,
-        /// Let the coordinators sign certificates for join tokens. Each gets a copy of the
+        /// Let the coordinators renew certificates, and sign them for join tokens. Each gets a copy of the
         /// authority's key, so an attacker who takes over a coordinator can join as any member
         #[arg(long)]
         enrol: bool,
@@ -106,6 +106,23 @@ pub(crate) enum Cluster {
     /// Create tokens with which workers and gateways join
     #[command(subcommand)]
     Token(JoinToken),
+    /// List the certificates that the coordinators have seen, with their holders, and all revocations
+    Certificates {
+        #[command(flatten)]
+        access: CoordinatorAccess,
+    },
+    /// Shut out every holder of a certificate or a join token, for good
+    ///
+    /// This covers the certificate's copies and renewals. Their running tasks go to other workers.
+    Revoke {
+        #[command(flatten)]
+        target: Revocable,
+        /// Revoke the id even if no coordinator has seen it, as after a restore
+        #[arg(long, requires = "id")]
+        unseen: bool,
+        #[command(flatten)]
+        access: CoordinatorAccess,
+    },
     /// Remove unused data from the disks of all coordinators
     Gc {
         /// Show what would be removed, and remove nothing
@@ -172,10 +189,27 @@ pub(crate) enum Cluster {
     },
 }
 
+/// The ways to name what is revoked.
+#[derive(Debug, Args)]
+#[group(required = true, multiple = false)]
+pub(crate) struct Revocable {
+    /// A certificate's id (crt_...) or `join-token:ID`, from `aureole cluster certificates`
+    pub(crate) id: Option<String>,
+    /// A certificate's file, node.pem
+    #[arg(long, value_name = "FILE")]
+    pub(crate) certificate: Option<PathBuf>,
+    /// Every certificate with which a worker has joined under this name
+    #[arg(long, value_name = "NAME")]
+    pub(crate) worker: Option<String>,
+    /// A join token's id, or the file with the token. Its certificates are revoked with it
+    #[arg(long, value_name = "ID")]
+    pub(crate) token: Option<String>,
+}
+
 #[derive(Debug, Subcommand)]
 pub(crate) enum JoinToken {
     /// Create a token. Every process that has it can get a certificate for that role until the
-    /// token expires
+    /// token expires or is revoked
     New {
         /// Folder of `cluster init`
         #[arg(long, value_name = "DIR")]

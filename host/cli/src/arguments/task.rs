@@ -97,6 +97,9 @@ pub(crate) struct List {
     /// codes
     #[arg(long)]
     pub(crate) code: Option<String>,
+    /// Only tasks with an attempt on one of these workers, which so had their inputs
+    #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
+    pub(crate) worker: Vec<String>,
     /// Only tasks of this tenant, for administrators
     #[arg(long, value_name = "NAME")]
     pub(crate) tenant: Option<String>,

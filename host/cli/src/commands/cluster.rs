@@ -1,14 +1,16 @@
 //! `aureole cluster`: creating a cluster, certificates, tokens, status, members, and removing
 //! unused data.
 
+mod revoke;
+
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{anyhow, ensure};
 use aureole_node::tls::{Authority, Identity, Role, Transport};
 use aureole_node::{
-    ArchiveReport, ClusterReport, Collection, Config, MemberReport, Operator, Plan, init_cluster,
+    ArchiveReport, ClusterReport, Collection, Config, MemberReport, Operator, Plan, expiry,
+    init_cluster,
 };
 use serde_json::json;
 
@@ -50,6 +52,17 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
         }
         Cluster::Token(JoinToken::New { dir, role, ttl }) => {
             return token(context, &dir, &role, ttl);
+        }
+        Cluster::Certificates { access } => {
+            return revoke::list(context, &operator(&access).await?).await;
+        }
+        Cluster::Revoke {
+            target,
+            unseen,
+            access,
+        } => {
+            let target = revoke::target(target, unseen)?;
+            return revoke::run(context, &operator(&access).await?, target).await;
         }
         Cluster::Gc { dry_run, access } => {
             let collection = operator(&access).await?.collect(dry_run).await?;
@@ -160,7 +173,13 @@ fn token(context: &Context, dir: &Path, role: &str, ttl: Duration) -> anyhow::Re
         "ttl_s": ttl.as_secs(),
     });
     // The token alone, so that `> FILE` makes the file.
-    print::result(context.output, &made, |_| print::line(token.text()))
+    print::result(context.output, &made, |_| {
+        print::line(token.text());
+        print::remark(format_args!(
+            "to revoke it: aureole cluster revoke --token {}",
+            token.id()
+        ));
+    })
 }
 
 fn read_role(role: &str) -> anyhow::Result<Role> {
@@ -244,7 +263,18 @@ async fn operator(access: &CoordinatorAccess) -> anyhow::Result<Operator> {
         CoordinatorAccess::Address { coordinator, admin } => (coordinator, admin),
     };
     let transport = match admin {
-        Some(folder) => Transport::Tls(Arc::new(Identity::load(folder, Role::Admin)?)),
+        Some(folder) => {
+            let identity = Identity::load(folder, Role::Admin)?;
+            // No process holds this certificate, so no health check can warn of its end.
+            if let Some(warning) =
+                expiry("the administrator's", identity.certificate().expires_at())
+            {
+                print::remark(format_args!(
+                    "{warning}: renew it with `aureole cluster certificate --role admin`"
+                ));
+            }
+            Transport::tls(identity)
+        }
         None => Transport::Plain,
     };
     let addresses: Vec<&str> = coordinator.split(',').map(str::trim).collect();

@@ -115,8 +115,8 @@ async fn hung_up(mut hangup: Signal, has_terminal: bool) {
             return;
         }
         tracing::info!(
-            "ignoring SIGHUP: restart the node to read its configuration, keys and certificates \
-             again"
+            "ignoring SIGHUP: restart the node to read its configuration again; it takes new \
+             certificates by itself"
         );
     }
     std::future::pending().await

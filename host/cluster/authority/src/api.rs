@@ -79,7 +79,7 @@ impl ResolvesServerCert for ApiCertificate {
 fn read(chain: &Path, key: &Path) -> Result<(Certificate, Arc<CertifiedKey>), PemError> {
     let (own, key) = pem::pair((chain, read_certificates(chain)?), (key, &pem::text(key)?))?;
     let now = now();
-    let reason = if own.name().is_some() || own.cluster().is_some() {
+    let reason = if !own.is_for_api() {
         "is for use inside a cluster: make one for the API with `aureole cluster certificate --https`"
             .to_owned()
     } else if now >= own.expires_at() {

@@ -1,9 +1,9 @@
-//! A cluster's certificate authority: self-signed, created once.
+//! A cluster's certificate authority: self-signed.
 //!
 //! Its key stays with the operator who ran `aureole cluster init`. Only coordinators with
 //! `tls.enrol` have a copy. The key can impersonate any process of the cluster.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use aureole_ledger::CertificateOrigin;
@@ -15,14 +15,14 @@ use time::OffsetDateTime;
 use tokio_rustls::rustls::pki_types::ServerName;
 
 use super::certificate::{BACKDATED_SECONDS, origin_uri};
+use super::identity::{AUTHORITY, Texts};
 use super::{
-    API_CERTIFICATE, API_KEY, COORDINATOR_NAME, Certificate, FileError, Identity, Name, Role, read,
-    read_certificates, write_private, write_public,
+    API_CERTIFICATE, API_KEY, COORDINATOR_NAME, Certificate, FileError, Identity, IdentityError,
+    Name, Role, read, read_certificates, write_private, write_public,
 };
 
-/// The files of an authority.
-const CERTIFICATE: &str = "ca.pem";
-const KEY: &str = "ca.key";
+/// The file of an authority's key, beside that of its certificate.
+pub(crate) const KEY: &str = "ca.key";
 
 const DAY: Duration = Duration::from_secs(86_400);
 
@@ -74,12 +74,22 @@ pub enum AuthorityError {
     /// The key does not match the authority's certificate.
     #[error("the authority's key does not match its certificate: copy both from one folder")]
     OtherKey,
+    /// A certificate to renew is from another authority.
+    #[error(
+        "another authority signed the certificate; make a new one with `aureole cluster certificate`"
+    )]
+    OtherIssuer,
+    /// A process's identity cannot be used.
+    #[error(transparent)]
+    Identity(#[from] IdentityError),
 }
 
 /// The authority of one cluster. Its `Debug` form shows no key.
 pub struct Authority {
     cluster: String,
+    /// Its own certificate, and its predecessor's while that is being replaced.
     certificate_pem: String,
+    certificate: Certificate,
     issuer: Issuer<'static, KeyPair>,
 }
 
@@ -91,15 +101,19 @@ impl Authority {
     /// # Errors
     /// [`AuthorityError`]: no randomness, or the key could not be made.
     pub fn new() -> Result<Self, AuthorityError> {
-        let cluster = hex::encode(random::<8>()?);
+        Self::of_cluster(hex::encode(random::<8>()?))
+    }
+
+    /// Makes an authority with a new key.
+    pub(crate) fn of_cluster(cluster: String) -> Result<Self, AuthorityError> {
         let mut params = CertificateParams::default();
         validity(&mut params, 3_650 * DAY);
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         params.distinguished_name = rcgen::DistinguishedName::new();
-        params
-            .distinguished_name
-            .push(DnType::CommonName, format!("aureole cluster {cluster}"));
+        // Clients find an issuer by its name, so a cluster's authorities must not share one.
+        let name = format!("aureole cluster {cluster} {}", hex::encode(random::<4>()?));
+        params.distinguished_name.push(DnType::CommonName, name);
         let uri = format!("aureole://{cluster}")
             .try_into()
             .map_err(failed("set its own name"))?;
@@ -109,6 +123,8 @@ impl Authority {
         Ok(Self {
             cluster,
             certificate_pem: certificate.pem(),
+            certificate: Certificate::from_der(certificate.der())
+                .ok_or(AuthorityError::NoCluster)?,
             issuer: Issuer::new(params, key),
         })
     }
@@ -120,14 +136,15 @@ impl Authority {
     pub fn from_pem(certificate: &str, key: &str) -> Result<Self, AuthorityError> {
         let cluster = super::identity::cluster_of(certificate).ok_or(AuthorityError::NoCluster)?;
         let key = KeyPair::from_pem(key).map_err(failed("read its key"))?;
-        if !super::identity::is_of_key(certificate, key.public_key_raw()) {
-            return Err(AuthorityError::OtherKey);
-        }
+        let mut all = Certificate::all_in(certificate).into_iter().flatten();
+        let own = all.find(|it| it.public_key == key.subject_public_key_info());
+        let own = own.ok_or(AuthorityError::OtherKey)?;
         let issuer =
-            Issuer::from_ca_cert_pem(certificate, key).map_err(failed("read its certificate"))?;
+            Issuer::from_ca_cert_der(&own.der, key).map_err(failed("read its certificate"))?;
         Ok(Self {
             cluster,
             certificate_pem: certificate.to_owned(),
+            certificate: own,
             issuer,
         })
     }
@@ -138,7 +155,13 @@ impl Authority {
         &self.cluster
     }
 
-    /// The authority's certificate, which is public.
+    /// The authority's own certificate.
+    #[must_use]
+    pub const fn certificate(&self) -> &Certificate {
+        &self.certificate
+    }
+
+    /// The certificates that the cluster's processes trust, which are public.
     #[must_use]
     pub fn certificate_pem(&self) -> &str {
         &self.certificate_pem
@@ -173,13 +196,19 @@ impl Authority {
         Ok((name, certificate))
     }
 
+    /// The files of an authority's certificate and key in a folder.
+    #[must_use]
+    pub fn files(folder: &Path) -> [PathBuf; 2] {
+        [AUTHORITY, KEY].map(|name| folder.join(name))
+    }
+
     /// Reads the authority from a folder.
     ///
     /// # Errors
     /// [`AuthorityError`], which names the file that is missing or wrong.
     pub fn load(folder: &Path) -> Result<Self, AuthorityError> {
         let key = zeroize::Zeroizing::new(read(&folder.join(KEY))?);
-        Self::from_pem(&read(&folder.join(CERTIFICATE))?, &key)
+        Self::from_pem(&read(&folder.join(AUTHORITY))?, &key)
     }
 
     /// Writes the authority into a folder. Only the owner can read the key.
@@ -189,7 +218,7 @@ impl Authority {
     pub fn store(&self, folder: &Path) -> Result<(), AuthorityError> {
         write_private(&folder.join(KEY), self.key_pem().as_bytes())?;
         Ok(write_public(
-            &folder.join(CERTIFICATE),
+            &folder.join(AUTHORITY),
             self.certificate_pem.as_bytes(),
         )?)
     }
@@ -212,12 +241,34 @@ impl Authority {
         let key = KeyPair::generate().map_err(failed("make a key"))?;
         let name = self.name(role, process)?;
         let certificate = self.certify(&name, &key, lifetime, CertificateOrigin::Operator)?;
-        Ok(Identity::from_parts(
-            name,
-            self.certificate_pem.clone(),
+        let texts = Texts {
+            authority: self.certificate_pem.clone(),
             certificate,
-            zeroize::Zeroizing::new(key.serialize_pem()),
-        ))
+            key: zeroize::Zeroizing::new(key.serialize_pem()),
+        };
+        Ok(Identity::parse(texts, Path::new(""))?)
+    }
+
+    /// Signs a certificate again, for the same key and names. Its id stays, so a revocation covers every renewal. And
+    /// only one file changes, so a crash cannot leave a key without its certificate.
+    ///
+    /// # Errors
+    /// [`AuthorityError::OtherIssuer`], [`AuthorityError::Certificate`].
+    pub fn renew(
+        &self,
+        old: &Certificate,
+        origin: CertificateOrigin,
+    ) -> Result<String, AuthorityError> {
+        // A predecessor may have been stolen, and then its certificates prove nothing.
+        if !old.is_signed_by(&self.certificate) {
+            return Err(AuthorityError::OtherIssuer);
+        }
+        let key =
+            rcgen::SubjectPublicKeyInfo::from_der(&old.public_key).map_err(failed("read a key"))?;
+        match old.name() {
+            Some(name) => self.certify(&name, &key, lifetime(name.role), origin),
+            None => self.certify_api(old.hosts(), &key),
+        }
     }
 
     /// Writes a new identity into a process's folder, and a certificate for the API at these hosts. Without hosts,
@@ -398,7 +449,8 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{Authority, AuthorityError};
-    use crate::{Name, Role};
+    use crate::{Certificate, Role};
+    use aureole_ledger::{CertificateOrigin, TokenId};
 
     #[test]
     fn an_authority_reads_back_as_the_same_cluster() {
@@ -419,9 +471,9 @@ mod tests {
         let authority = Authority::new().unwrap();
         for role in [Role::Coordinator, Role::Worker, Role::Gateway, Role::Admin] {
             let identity = authority.issue(role, "p1").unwrap();
-            let der = crate::identity::der_of(identity.certificate()).unwrap();
-            assert_eq!(Name::of_certificate(&der).as_ref(), Some(identity.name()));
-            let bears = String::from_utf8_lossy(&der).contains(super::COORDINATOR_NAME);
+            assert_eq!(identity.name().role, role);
+            let bears = String::from_utf8_lossy(identity.certificate().der())
+                .contains(super::COORDINATOR_NAME);
             assert_eq!(bears, role == Role::Coordinator, "{role}");
         }
     }
@@ -442,6 +494,28 @@ mod tests {
         assert_eq!(
             names.unwrap(),
             ["*.example.org", "::1", "localhost", "127.0.0.1"]
+        );
+    }
+
+    #[test]
+    fn a_renewal_keeps_id_name_and_token_and_needs_the_same_authority() {
+        let authority = Authority::new().unwrap();
+        let old = authority.issue_for(Role::Worker, "w", super::DAY).unwrap();
+        let (old, origin) = (
+            old.certificate(),
+            CertificateOrigin::Token(TokenId::from_bytes([7; 8])),
+        );
+        let new = Certificate::from_pem(&authority.renew(old, origin).unwrap()).unwrap();
+        assert_eq!(
+            (new.id(), new.name(), new.origin()),
+            (old.id(), old.name(), origin)
+        );
+        assert!(new.expires_at() > old.expires_at());
+        let successor = Authority::of_cluster(authority.cluster().to_owned()).unwrap();
+        let refused = successor.renew(old, origin).unwrap_err();
+        assert!(
+            matches!(refused, AuthorityError::OtherIssuer),
+            "{refused:?}"
         );
     }
 

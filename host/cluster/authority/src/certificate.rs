@@ -104,6 +104,12 @@ impl Certificate {
         named.find(|cluster| !cluster.contains('/'))
     }
 
+    /// Whether it can serve the API: it is neither a process's nor the authority's.
+    #[must_use]
+    pub fn is_for_api(&self) -> bool {
+        self.name().is_none() && self.cluster().is_none()
+    }
+
     /// How its holder got it.
     #[must_use]
     pub fn origin(&self) -> CertificateOrigin {

@@ -10,8 +10,11 @@ use aureole_store::HostName;
 use hyper_util::client::legacy::connect::{HttpConnector, dns};
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
-use tonic::transport::{Channel, Endpoint, Uri};
+use tonic::transport::{Channel, Uri};
 use tower::{BoxError, ServiceExt as _, service_fn};
+
+use crate::handshake::{self, ClientTls};
+use crate::link::Link;
 
 /// Short, so that the caller can try another member soon and return to this one later.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
@@ -20,16 +23,48 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// peer that accepts the connection and then hangs would block the channel for good.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(6);
 
+/// A coordinator's address, with the settings of connections to it.
+#[derive(Clone, Debug)]
+pub struct Endpoint {
+    pub(crate) http: tonic::transport::Endpoint,
+    /// Not tonic's TLS, whose certificates cannot be replaced.
+    pub(crate) tls: Option<ClientTls>,
+}
+
+// === impl Endpoint ===
+
+impl Endpoint {
+    /// Sets how often a silent connection is pinged, and how long the answer may take.
+    pub(crate) fn keep_alive(self, interval: Duration, timeout: Duration) -> Self {
+        let http = self.http.http2_keep_alive_interval(interval);
+        Self {
+            http: http.keep_alive_timeout(timeout),
+            ..self
+        }
+    }
+}
+
 /// Returns a channel that connects at its first call, and again after its connection is lost.
 #[must_use]
 pub fn lazy_channel(endpoint: &Endpoint) -> Channel {
-    let endpoint = endpoint.clone().connect_timeout(HANDSHAKE_TIMEOUT);
-    endpoint.connect_with_connector_lazy(service_fn(connect))
+    let Endpoint { http, tls } = endpoint.clone();
+    let connector = service_fn(move |uri| {
+        let tls = tls.clone();
+        async move {
+            let stream = connect(uri).await?.into_inner();
+            Ok::<_, BoxError>(TokioIo::new(match tls {
+                Some(tls) => handshake::connect(tls, stream).await?,
+                None => Link::plain(stream),
+            }))
+        }
+    });
+    http.connect_timeout(HANDSHAKE_TIMEOUT)
+        .connect_with_connector_lazy(connector)
 }
 
 /// Waits until the endpoint's address is known, so that the next call's timeout includes no look-up.
 pub async fn resolve(endpoint: &Endpoint) {
-    if let Some(name) = look_up(endpoint.uri()) {
+    if let Some(name) = look_up(endpoint.http.uri()) {
         // The call reports an unknown name.
         let _ = name.addresses().await;
     }

@@ -10,22 +10,31 @@ use tokio_rustls::rustls::{AlertDescription, CertificateError, Error as TlsError
 /// Explains why a connection failed, if the cause is a TLS error.
 #[must_use]
 pub fn explain(error: &(dyn Error + 'static)) -> Option<String> {
-    let mut cause = Some(error);
-    while let Some(error) = cause {
-        if let Some(tls) = error.downcast_ref::<TlsError>() {
-            return Some(words(tls));
+    tls_error(error).map(words)
+}
+
+/// As [`explain`], but only if either side refused the other's certificate.
+pub(crate) fn certificate_fault(error: &(dyn Error + 'static)) -> Option<String> {
+    let is_refusal = |tls: &&TlsError| {
+        matches!(
+            tls,
+            TlsError::InvalidCertificate(_) | TlsError::AlertReceived(_)
+        )
+    };
+    tls_error(error).filter(is_refusal).map(words)
+}
+
+fn tls_error<'a>(mut error: &'a (dyn Error + 'static)) -> Option<&'a TlsError> {
+    loop {
+        if let Some(tls) = error.downcast_ref() {
+            return Some(tls);
         }
         // An io::Error's source() skips the error it holds.
-        if let Some(held) = error
-            .downcast_ref::<io::Error>()
-            .and_then(io::Error::get_ref)
-            && let Some(tls) = held.downcast_ref::<TlsError>()
-        {
-            return Some(words(tls));
-        }
-        cause = error.source();
+        error = match error.downcast_ref().and_then(io::Error::get_ref) {
+            Some(held) => held,
+            None => error.source()?,
+        };
     }
-    None
 }
 
 fn words(error: &TlsError) -> String {
@@ -38,8 +47,8 @@ fn words(error: &TlsError) -> String {
                 "the other side's certificate is not valid yet: this machine's clock is behind"
             }
             CertificateError::UnknownIssuer | CertificateError::BadSignature => {
-                "the other side's certificate belongs to another cluster: its authority is not the one \
-                 in this process's ca.pem"
+                "the other side's certificate belongs to another cluster, or the authority was replaced: its \
+                 authority is not in this process's ca.pem"
             }
             CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
                 "the other side is not a coordinator: its certificate is for another role"
@@ -50,7 +59,7 @@ fn words(error: &TlsError) -> String {
         TlsError::AlertReceived(alert) => match alert {
             AlertDescription::UnknownCA | AlertDescription::DecryptError => {
                 "the other side does not know this process's authority: the certificate \
-                 belongs to another cluster"
+                 belongs to another cluster, or the authority was replaced"
             }
             AlertDescription::CertificateExpired => {
                 "the other side says that this process's certificate has expired; check both clocks"

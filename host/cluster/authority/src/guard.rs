@@ -6,38 +6,52 @@ use aureole_coordinator::Requester;
 use tonic::service::Interceptor;
 use tonic::{Request, Status};
 
-use super::{Name, Role};
+use super::{Caller, Credentials, Name, Peer, Role};
 
-/// Allows calls from some roles. It adds the caller's [`Name`] to the request's extensions, and an
-/// [`Requester`] that identifies the caller in the trail.
+/// Allows calls from some roles. It adds a [`Requester`] to the request's extensions, which identifies the caller in
+/// the trail, and the facts of the caller's certificate.
 #[derive(Clone, Debug)]
 pub struct Guard {
     /// `None` without TLS: then every user of this machine may call.
-    cluster: Option<Arc<str>>,
+    credentials: Option<Arc<Credentials>>,
     allowed: &'static [Role],
 }
 
 // === impl Guard ===
 
 impl Guard {
-    /// Allows every call. For connections within a process, and plain loopback connections.
-    pub(crate) fn open() -> Self {
+    pub(crate) const fn new(
+        credentials: Option<Arc<Credentials>>,
+        allowed: &'static [Role],
+    ) -> Self {
         Self {
-            cluster: None,
-            allowed: &[],
-        }
-    }
-
-    /// Allows calls from the given roles of a cluster.
-    pub(crate) fn of(cluster: &str, allowed: &'static [Role]) -> Self {
-        Self {
-            cluster: Some(cluster.into()),
+            credentials,
             allowed,
         }
     }
 
-    /// Returns the caller's name if the call is allowed.
-    fn admit(&self, caller: Option<Name>, cluster: &str) -> Result<Name, Status> {
+    /// Returns the caller, if its call is allowed. Without TLS every call is, and its caller is unknown.
+    ///
+    /// # Errors
+    /// The refusal, with its cause.
+    pub fn caller<T>(&self, request: &Request<T>) -> Result<Option<Arc<Peer>>, Status> {
+        let Some(credentials) = &self.credentials else {
+            return Ok(None);
+        };
+        let caller = request.extensions().get::<Caller>();
+        let peer = caller.and_then(|caller| caller.peer.as_ref());
+        self.admit(
+            peer.map(|peer| &peer.name),
+            &credentials.identity().name().cluster,
+        )?;
+        match peer.and_then(|peer| credentials.refusal(&peer.facts)) {
+            Some(refusal) => Err(Status::unauthenticated(refusal)),
+            None => Ok(peer.cloned()),
+        }
+    }
+
+    /// Checks the caller's cluster and role.
+    fn admit(&self, caller: Option<&Name>, cluster: &str) -> Result<(), Status> {
         let Some(caller) = caller else {
             return Err(Status::unauthenticated(format!(
                 "no certificate of cluster {cluster} was shown; `aureole cluster certificate` makes one"
@@ -57,24 +71,18 @@ impl Guard {
                 allowed.join(", ")
             )));
         }
-        Ok(caller)
+        Ok(())
     }
 }
 
 impl Interceptor for Guard {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
-        if let Some(cluster) = &self.cluster {
-            let certificates = request.peer_certs();
-            let caller = certificates
-                .as_ref()
-                .and_then(|chain| Name::of_certificate(chain.first()?));
-            let caller = self.admit(caller, cluster)?;
-            let asker = Requester {
-                name: caller.to_string(),
-                is_member: caller.role == Role::Coordinator,
-            };
-            request.extensions_mut().insert(asker);
-            request.extensions_mut().insert(caller);
+        if let Some(caller) = self.caller(&request)? {
+            request.extensions_mut().insert(Requester {
+                name: caller.facts.name.clone(),
+                is_member: caller.name.role == Role::Coordinator,
+            });
+            request.extensions_mut().insert(caller.facts.clone());
         }
         Ok(request)
     }
@@ -89,8 +97,8 @@ mod tests {
     use crate::{Name, Role};
     use tonic::Code;
 
-    fn verdict(caller: Option<Name>) -> Result<Name, Code> {
-        Guard::of("c1", &[Role::Coordinator, Role::Worker])
+    fn verdict(caller: Option<&Name>) -> Result<(), Code> {
+        Guard::new(None, &[Role::Coordinator, Role::Worker])
             .admit(caller, "c1")
             .map_err(|status| status.code())
     }
@@ -98,15 +106,15 @@ mod tests {
     #[test]
     fn only_the_roles_that_are_named_come_through() {
         let worker = Name::new("c1", Role::Worker, "w").unwrap();
-        assert_eq!(verdict(Some(worker.clone())), Ok(worker));
+        assert_eq!(verdict(Some(&worker)), Ok(()));
         let gateway = Name::new("c1", Role::Gateway, "g");
-        assert_eq!(verdict(gateway), Err(Code::PermissionDenied));
+        assert_eq!(verdict(gateway.as_ref()), Err(Code::PermissionDenied));
     }
 
     #[test]
     fn a_stranger_and_a_member_of_another_cluster_are_refused() {
         assert_eq!(verdict(None), Err(Code::Unauthenticated));
         let foreign = Name::new("c2", Role::Worker, "w");
-        assert_eq!(verdict(foreign), Err(Code::Unauthenticated));
+        assert_eq!(verdict(foreign.as_ref()), Err(Code::Unauthenticated));
     }
 }

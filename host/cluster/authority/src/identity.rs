@@ -1,37 +1,45 @@
-//! A process's certificate, its key, and the authority it trusts.
+//! A process's certificate, its key, and the authorities it trusts.
 //!
 //! In a folder: `ca.pem`, `node.pem`, and `node.key`, which only its owner may read.
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::sync::Arc;
 
-use x509_parser::extensions::GeneralName;
-use x509_parser::prelude::{FromDer as _, X509Certificate};
+use aureole_ledger::CertificateFacts;
+use tokio_rustls::rustls::sign::CertifiedKey;
 use zeroize::Zeroizing;
 
-use super::{FileError, Name, Role, read, write_private, write_public};
+use super::pem::{self, PemError, wrong};
+use super::{Certificate, FileError, Name, Peer, Role, now, write_private, write_public};
 
 /// The files of an identity.
-const AUTHORITY: &str = "ca.pem";
-const CERTIFICATE: &str = "node.pem";
+pub(crate) const AUTHORITY: &str = "ca.pem";
+pub(crate) const CERTIFICATE: &str = "node.pem";
 const KEY: &str = "node.key";
 
-/// A process's certificate and key, and the authority it trusts. Its `Debug` form shows no key.
-#[derive(Clone)]
+/// A process's certificate and key, and the authorities it trusts. Its `Debug` form shows no key.
 pub struct Identity {
-    name: Name,
-    authority: String,
-    certificate: String,
-    key: Zeroizing<String>,
+    own: Peer,
+    /// Two while the authority is being replaced.
+    authorities: Vec<Certificate>,
+    signer: Arc<CertifiedKey>,
+    texts: Texts,
+}
+
+/// The contents of an identity's files.
+pub(crate) struct Texts {
+    pub(crate) authority: String,
+    pub(crate) certificate: String,
+    pub(crate) key: Zeroizing<String>,
 }
 
 /// Why an identity cannot be used.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum IdentityError {
-    /// A file cannot be read or written.
+    /// A file cannot be read, is damaged, or does not fit the others.
     #[error(transparent)]
-    File(#[from] FileError),
+    File(#[from] PemError),
     /// A certificate cannot be parsed.
     #[error("{} is not a cluster certificate such as `aureole cluster init` makes", path.display())]
     Certificate {
@@ -91,18 +99,39 @@ pub enum IdentityError {
 // === impl Identity ===
 
 impl Identity {
-    pub(crate) fn from_parts(
-        name: Name,
-        authority: String,
-        certificate: String,
-        key: Zeroizing<String>,
-    ) -> Self {
-        Self {
-            name,
-            authority,
-            certificate,
-            key,
+    /// Parses the files' contents, and checks that they belong together. `folder` is for the errors.
+    pub(crate) fn parse(texts: Texts, folder: &Path) -> Result<Self, IdentityError> {
+        let [authority_file, path, key_file] = Self::files(folder);
+        let unreadable = |path: &Path| IdentityError::Certificate {
+            path: path.to_owned(),
+        };
+        let authorities = Certificate::all_in(&texts.authority).unwrap_or_default();
+        let expected = authorities.first().and_then(Certificate::cluster);
+        let expected = expected
+            .ok_or_else(|| unreadable(&authority_file))?
+            .to_owned();
+        let certificate =
+            Certificate::from_pem(&texts.certificate).ok_or_else(|| unreadable(&path))?;
+        let found = certificate.name().ok_or_else(|| unreadable(&path))?.cluster;
+        if found != expected {
+            return Err(IdentityError::OtherCluster {
+                path,
+                found,
+                expected,
+            });
         }
+        let (certificate, signer) = pem::pair((&path, vec![certificate]), (&key_file, &texts.key))?;
+        let own = Peer::new(certificate, &authorities).ok_or_else(|| {
+            let reason = "is not signed by an authority in ca.pem: while the authority is replaced, that file \
+                          needs both, until the process has its new certificate";
+            wrong(&path, reason)
+        })?;
+        Ok(Self {
+            own,
+            authorities,
+            signer,
+            texts,
+        })
     }
 
     /// Reads an identity and checks that it can be used now, as this role.
@@ -110,33 +139,44 @@ impl Identity {
     /// # Errors
     /// [`IdentityError`] names the file and what is wrong with it.
     pub fn load(folder: &Path, role: Role) -> Result<Self, IdentityError> {
-        let path = folder.join(CERTIFICATE);
-        let authority = read(&folder.join(AUTHORITY))?;
-        let certificate = read(&path)?;
-        let key = Zeroizing::new(read(&folder.join(KEY))?);
-        let unreadable = |path: PathBuf| IdentityError::Certificate { path };
-        let expected = cluster_of(&authority).ok_or_else(|| unreadable(folder.join(AUTHORITY)))?;
-        let name = der_of(&certificate)
-            .and_then(|der| Name::of_certificate(&der))
-            .ok_or_else(|| unreadable(path.clone()))?;
-        if name.cluster != expected {
-            let found = name.cluster;
-            return Err(IdentityError::OtherCluster {
+        let [authority, path, key] = Self::files(folder);
+        let texts = Texts {
+            authority: pem::text(&authority)?.to_string(),
+            certificate: pem::text(&path)?.to_string(),
+            key: pem::text(&key)?,
+        };
+        let identity = Self::parse(texts, folder)?;
+        let (found, expected) = (identity.name().role, role);
+        if found != expected {
+            return Err(IdentityError::Role {
                 path,
                 found,
                 expected,
             });
         }
-        if name.role != role {
-            return Err(IdentityError::Role {
-                path,
-                found: name.role,
-                expected: role,
-            });
-        }
-        let identity = Self::from_parts(name, authority, certificate, key);
-        identity.check_time(path, seconds(SystemTime::now()))?;
+        identity.check_time(path, now())?;
         Ok(identity)
+    }
+
+    /// Reads the files again, for the process that has this identity.
+    ///
+    /// # Errors
+    /// As [`Identity::load`], and if the files are another cluster's.
+    pub fn reload(&self, folder: &Path) -> Result<Self, IdentityError> {
+        let new = Self::load(folder, self.name().role)?;
+        let (found, expected) = (&new.name().cluster, &self.name().cluster);
+        if found != expected {
+            let reason =
+                format!("belongs to cluster {found}, but this process runs in cluster {expected}");
+            return Err(wrong(&folder.join(CERTIFICATE), reason).into());
+        }
+        Ok(new)
+    }
+
+    /// The files of the authorities, the certificate and the key in a folder.
+    #[must_use]
+    pub fn files(folder: &Path) -> [PathBuf; 3] {
+        [AUTHORITY, CERTIFICATE, KEY].map(|name| folder.join(name))
     }
 
     /// Whether the folder lacks a process certificate.
@@ -146,25 +186,20 @@ impl Identity {
 
     /// The cluster of the authority in a folder, if there is one.
     pub fn cluster_in(folder: &Path) -> Option<String> {
-        cluster_of(&read(&folder.join(AUTHORITY)).ok()?)
+        cluster_of(&pem::text(&folder.join(AUTHORITY)).ok()?)
     }
 
-    /// When its certificate expires, in seconds since 1970.
-    pub fn expires_at(&self) -> Option<u64> {
-        let (_, until) = validity_of(&self.certificate)?;
-        u64::try_from(until).ok()
-    }
-
-    fn check_time(&self, path: PathBuf, now: i64) -> Result<(), IdentityError> {
-        let Some((from, until)) = validity_of(&self.certificate) else {
-            return Err(IdentityError::Certificate { path });
-        };
+    fn check_time(&self, path: PathBuf, now: u64) -> Result<(), IdentityError> {
+        let (from, until) = (
+            self.certificate().valid_from,
+            self.certificate().expires_at(),
+        );
         if now >= until {
-            let days = (now - until).unsigned_abs() / 86_400;
+            let days = (now - until) / 86_400;
             return Err(IdentityError::Expired { path, days });
         }
         if now < from {
-            let seconds = (from - now).unsigned_abs();
+            let seconds = from - now;
             return Err(IdentityError::NotYet { path, seconds });
         }
         Ok(())
@@ -175,88 +210,51 @@ impl Identity {
     /// # Errors
     /// [`FileError`].
     pub fn store(&self, folder: &Path) -> Result<(), FileError> {
-        write_private(&folder.join(KEY), self.key.as_bytes())?;
-        write_public(&folder.join(AUTHORITY), self.authority.as_bytes())?;
-        write_public(&folder.join(CERTIFICATE), self.certificate.as_bytes())
+        write_private(&folder.join(KEY), self.texts.key.as_bytes())?;
+        write_public(&folder.join(AUTHORITY), self.texts.authority.as_bytes())?;
+        write_public(&folder.join(CERTIFICATE), self.texts.certificate.as_bytes())
     }
 
     /// The name in its certificate.
     #[must_use]
-    pub fn name(&self) -> &Name {
-        &self.name
+    pub const fn name(&self) -> &Name {
+        &self.own.name
     }
 
-    pub(crate) fn authority(&self) -> &str {
-        &self.authority
+    /// Its certificate.
+    #[must_use]
+    pub const fn certificate(&self) -> &Certificate {
+        &self.own.certificate
     }
 
-    pub(crate) fn certificate(&self) -> &str {
-        &self.certificate
+    /// What the ledger would record about its certificate.
+    #[must_use]
+    pub const fn facts(&self) -> &CertificateFacts {
+        &self.own.facts
     }
 
-    pub(crate) fn key(&self) -> &str {
-        &self.key
+    /// The authorities that it trusts.
+    #[must_use]
+    pub fn authorities(&self) -> &[Certificate] {
+        &self.authorities
+    }
+
+    pub(crate) fn signer(&self) -> Arc<CertifiedKey> {
+        Arc::clone(&self.signer)
     }
 }
 
 impl std::fmt::Debug for Identity {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Identity")
-            .field("name", &self.name)
+            .field("name", self.name())
             .finish_non_exhaustive()
     }
 }
 
-/// Decodes a PEM certificate to DER.
-pub(crate) fn der_of(pem: &str) -> Option<Vec<u8>> {
-    let (_, pem) = x509_parser::pem::parse_x509_pem(pem.as_bytes()).ok()?;
-    Some(pem.contents)
-}
-
 /// The cluster that an authority's certificate names.
 pub(super) fn cluster_of(authority: &str) -> Option<String> {
-    cluster_of_der(&der_of(authority)?)
-}
-
-/// The cluster that an authority's certificate (DER) names.
-pub(crate) fn cluster_of_der(der: &[u8]) -> Option<String> {
-    let (_, certificate) = X509Certificate::from_der(der).ok()?;
-    let names = certificate.subject_alternative_name().ok()??;
-    names
-        .value
-        .general_names
-        .iter()
-        .find_map(|name| match name {
-            GeneralName::URI(uri) => {
-                let cluster = uri.strip_prefix("aureole://")?;
-                (!cluster.contains('/')).then(|| cluster.to_owned())
-            }
-            _ => None,
-        })
-}
-
-/// Whether a certificate is for this public key.
-pub(super) fn is_of_key(certificate: &str, key: &[u8]) -> bool {
-    der_of(certificate).is_some_and(|der| {
-        X509Certificate::from_der(&der)
-            .is_ok_and(|(_, read)| *read.public_key().subject_public_key.data == *key)
-    })
-}
-
-/// The start and end of a certificate's validity, in seconds since the epoch.
-fn validity_of(pem: &str) -> Option<(i64, i64)> {
-    let der = der_of(pem)?;
-    let (_, certificate) = X509Certificate::from_der(&der).ok()?;
-    let validity = certificate.validity();
-    Some((
-        validity.not_before.timestamp(),
-        validity.not_after.timestamp(),
-    ))
-}
-
-fn seconds(time: SystemTime) -> i64 {
-    let elapsed = time.duration_since(UNIX_EPOCH).unwrap_or(Duration::ZERO);
-    i64::try_from(elapsed.as_secs()).unwrap_or(i64::MAX)
+    Some(Certificate::from_pem(authority)?.cluster()?.to_owned())
 }
 
 #[cfg(test)]
@@ -325,7 +323,7 @@ mod tests {
         let authority = Authority::new().unwrap();
         let hour = Duration::from_secs(3_600);
         let identity = authority.issue_for(Role::Worker, "w1", hour).unwrap();
-        let now = super::seconds(std::time::SystemTime::now());
+        let now = crate::now();
         let over = identity
             .check_time("node.pem".into(), now + 4 * 86_400)
             .unwrap_err();
@@ -338,6 +336,28 @@ mod tests {
             .unwrap_err();
         assert!(matches!(early, IdentityError::NotYet { .. }), "{early:?}");
         assert!(early.to_string().contains("clock"), "{early}");
+    }
+
+    #[test]
+    fn a_running_process_refuses_half_of_a_new_identity_and_one_of_another_cluster() {
+        let (folder, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let authority = Authority::new().unwrap();
+        let issue = |authority: &Authority| authority.issue(Role::Worker, "w1").unwrap();
+        let running = issue(&authority);
+        running.store(folder.path()).unwrap();
+        issue(&authority).store(other.path()).unwrap();
+        std::fs::copy(
+            other.path().join("node.key"),
+            folder.path().join("node.key"),
+        )
+        .unwrap();
+        let refused = running.reload(folder.path()).unwrap_err().to_string();
+        assert!(refused.contains("is not the key of"), "{refused}");
+        issue(&Authority::new().unwrap())
+            .store(folder.path())
+            .unwrap();
+        let refused = running.reload(folder.path()).unwrap_err().to_string();
+        assert!(refused.contains("runs in cluster"), "{refused}");
     }
 
     #[test]

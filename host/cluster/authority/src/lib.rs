@@ -5,6 +5,8 @@
 //! fixed server name, which appears in no other role's certificate. The caller's role decides what
 //! it may call. A worker or gateway can get its certificate with a [`Token`].
 //!
+//! The columns name the services. `Certificates` has the callers of `Members`.
+//!
 //! ```text
 //!              Raft, Replicas   Members, Upkeep   Blobs, Workers   Desk   Enrol
 //! coordinator        x                 x                 x          x      x
@@ -18,28 +20,35 @@ mod api;
 mod authority;
 mod certificate;
 mod connector;
+mod credentials;
 mod explain;
 mod files;
 mod guard;
+mod handshake;
 mod identity;
+mod link;
 mod pem;
 mod reload;
 mod request;
 mod role;
+mod sightings;
 mod token;
 mod transport;
 
 pub use api::{API_CERTIFICATE, API_KEY, ApiCertificate};
 pub use authority::{Authority, AuthorityError};
 pub use certificate::{Certificate, now};
-pub use connector::{lazy_channel, resolve};
+pub use connector::{Endpoint, lazy_channel, resolve};
+pub use credentials::{Credentials, Peer};
 pub use explain::explain;
 pub use files::FileError;
 pub use guard::Guard;
 pub use identity::{Identity, IdentityError};
+pub use link::{Caller, Link};
 pub use pem::{PemError, read_certificates};
 pub use reload::Reloader;
 pub use role::{Name, Role};
+pub use sightings::{Sighting, Sightings};
 pub use token::{TOKEN_TTL_MAX, Token, TokenError};
 pub use transport::{Transport, TransportError};
 

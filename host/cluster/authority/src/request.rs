@@ -1,10 +1,12 @@
 //! A new private key and its certificate signing request.
 
+use std::path::Path;
+
 use rcgen::{CertificateParams, KeyPair};
 use zeroize::Zeroizing;
 
 use super::authority::failed;
-use super::identity::{der_of, is_of_key};
+use super::identity::Texts;
 use super::{AuthorityError, Identity, Name, Role, Token};
 
 /// A key that has no certificate yet.
@@ -43,13 +45,13 @@ impl KeyRequest {
         certificate: String,
     ) -> Option<Identity> {
         let name = Name::new(token.cluster(), role, process)?;
-        let named = Name::of_certificate(&der_of(&certificate)?);
-        if !is_of_key(&certificate, self.key.public_key_raw()) || named.as_ref() != Some(&name) {
-            return None;
-        }
-        let key = Zeroizing::new(self.key.serialize_pem());
-        let authority = token.authority().to_owned();
-        Some(Identity::from_parts(name, authority, certificate, key))
+        let texts = Texts {
+            authority: token.authority().to_owned(),
+            certificate,
+            key: Zeroizing::new(self.key.serialize_pem()),
+        };
+        let identity = Identity::parse(texts, Path::new("")).ok()?;
+        (*identity.name() == name).then_some(identity)
     }
 }
 

@@ -3,9 +3,6 @@
 use std::fmt;
 use std::str::FromStr;
 
-use x509_parser::extensions::GeneralName;
-use x509_parser::prelude::{FromDer as _, X509Certificate};
-
 /// Longest name of a process or a cluster, in bytes: a host name fits.
 const NAME_BYTES_MAX: usize = 64;
 
@@ -80,22 +77,6 @@ impl Name {
             process: process.to_owned(),
         })
     }
-
-    /// Reads the name in a DER certificate. It does not verify the certificate: the TLS handshake
-    /// has already done that.
-    #[must_use]
-    pub fn of_certificate(der: &[u8]) -> Option<Self> {
-        let (_, certificate) = X509Certificate::from_der(der).ok()?;
-        let names = certificate.subject_alternative_name().ok()??;
-        names
-            .value
-            .general_names
-            .iter()
-            .find_map(|name| match name {
-                GeneralName::URI(uri) => uri.parse().ok(),
-                _ => None,
-            })
-    }
 }
 
 impl fmt::Display for Name {
@@ -152,10 +133,5 @@ mod tests {
             assert_eq!(text.parse::<Name>(), Err(()), "{text}");
         }
         assert_eq!(Name::new("c1", Role::Worker, &"a".repeat(65)), None);
-    }
-
-    #[test]
-    fn bytes_that_are_no_certificate_have_no_name() {
-        assert_eq!(Name::of_certificate(b"certificate"), None);
     }
 }

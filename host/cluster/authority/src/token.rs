@@ -7,7 +7,7 @@
 //!
 //! A token includes the authority's certificate, so the joining process knows which server to
 //! trust. Tokens are not stored: the authority's key is enough to verify one. Any number of
-//! processes can use a token until it expires, so treat it like a password.
+//! processes can use a token until it expires or is revoked, so treat it like a password.
 
 use std::fmt;
 use std::path::Path;
@@ -22,13 +22,17 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use zeroize::Zeroizing;
 
-use super::{Authority, FileError, Role, identity::cluster_of, now, read};
+use super::{Authority, FileError, Role, authority::random, identity::cluster_of, now, read};
 
 /// The prefix of every token. The number is the version of the format.
 const PREFIX: &str = "aureole-join-1";
 
 /// Separates this use of the authority's key from every other.
 const PURPOSE: &[u8] = b"aureole join token 1";
+
+/// Begins a random line after the authority's certificate. Without it, two tokens of one second would have the same id.
+/// Earlier releases skip such a line, but would refuse a new field.
+const NONCE: &str = "# token ";
 
 /// A token is about 1 KiB. Much longer texts are refused.
 const TOKEN_BYTES_MAX: usize = 8 << 10;
@@ -115,6 +119,9 @@ pub enum TokenError {
         /// Seconds since it expired.
         seconds: u64,
     },
+    /// The operating system gave no randomness.
+    #[error("the operating system gave no randomness for a token")]
+    Randomness,
     /// The token's file cannot be read.
     #[error(transparent)]
     File(#[from] FileError),
@@ -153,7 +160,8 @@ impl Token {
 
     /// The certificate of the authority to trust.
     pub(crate) fn authority(&self) -> &str {
-        &self.statement.authority
+        let stated = &self.statement.authority;
+        stated.split_once(NONCE).map_or(stated, |(pem, _)| pem)
     }
 
     /// Checks that the token is for this role, which saves a request that would fail.
@@ -232,11 +240,12 @@ impl Authority {
     }
 
     fn token_until(&self, role: Role, until: u64) -> Result<Token, TokenError> {
+        let nonce = hex::encode(random::<8>().map_err(|_| TokenError::Randomness)?);
         let statement = Statement {
             cluster: self.cluster().to_owned(),
             role: role.name().to_owned(),
             until,
-            authority: self.certificate_pem().to_owned(),
+            authority: format!("{}{NONCE}{nonce}\n", self.certificate_pem()),
         };
         let written = serde_json::to_vec(&statement).map_err(|_| TokenError::Malformed)?;
         let seal = self.sealer(&written).finalize().into_bytes();
@@ -321,6 +330,10 @@ mod tests {
             "{refused:?}"
         );
         assert!(refused.to_string().contains("--role worker"), "{refused}");
+        assert_ne!(
+            authority.token(Role::Gateway, HOUR).unwrap().id(),
+            made.id()
+        );
         assert!(!format!("{token:?}").contains(&made.text()[20..60]));
     }
 

@@ -1,15 +1,22 @@
 //! Connections between the processes of a cluster: TLS, or plain on the loopback interface.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_coordinator::{Dial, DialError};
 use aureole_gateway::limits;
-use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Server, ServerTlsConfig};
+use futures::{Stream, StreamExt as _};
+use tokio::io::{AsyncRead, AsyncWrite};
+use tonic::transport::server::{Connected, TcpConnectInfo};
+use tonic::transport::{Channel, Server};
 
-use super::{COORDINATOR_NAME, Guard, Identity, Role, Token, lazy_channel, resolve};
+use super::handshake::{self, ClientTls};
+use super::{
+    Certificate, Credentials, Endpoint, Guard, Identity, Link, Role, Token, lazy_channel, resolve,
+};
 
 /// The ping interval and timeout of an idle connection. A peer that is cut off is noticed within
 /// their sum, long before TCP would notice.
@@ -18,10 +25,6 @@ const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The ping timeout of a connection for blobs. A ping waits behind HTTP/2's window of 1 MiB: eight seconds at 1 Mbit/s.
 const BULK_KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(9);
-
-/// Timeout of the TLS handshake. It takes milliseconds, or a second while provers use every core.
-/// Without a timeout, a silent peer would keep its connection forever.
-const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
 
 /// Most open streams on one connection: twice the requests and watchers that a gateway relays over
 /// its single connection. By default tonic sets no limit, even for peers without a certificate.
@@ -38,11 +41,13 @@ pub enum Transport {
     /// Without encryption or authentication: loopback only, by explicit choice.
     Plain,
     /// Mutually authenticated.
-    Tls(Arc<Identity>),
+    Tls(Arc<Credentials>),
     /// One of the others, with a replacement for each address that it may connect to.
     Confined(Box<Self>, BTreeMap<String, String>),
     /// One of the others, for connections that carry blobs.
     Bulk(Box<Self>),
+    /// One of the others, with this interval and timeout of pings.
+    Pinged(Box<Self>, Duration, Duration),
 }
 
 /// Why a connection cannot be set up.
@@ -70,14 +75,17 @@ pub enum TransportError {
         /// The address.
         address: String,
     },
-    /// The certificate or key is not accepted.
-    #[error("the certificate or key of this process is not usable")]
-    Identity(#[source] tonic::transport::Error),
 }
 
 // === impl Transport ===
 
 impl Transport {
+    /// Mutually authenticated connections with this identity.
+    #[must_use]
+    pub fn tls(identity: Identity) -> Self {
+        Self::Tls(Arc::new(Credentials::new(identity)))
+    }
+
     /// Connects only along these routes, if there are any. A restored ledger names the original's
     /// coordinators, and those would take the copy's messages for their peers'.
     #[must_use]
@@ -88,50 +96,61 @@ impl Transport {
         }
     }
 
-    /// This process's certificate and key, if it uses TLS.
+    /// This process's credentials, if it uses TLS.
     #[must_use]
-    pub fn identity(&self) -> Option<&Identity> {
+    pub fn credentials(&self) -> Option<&Arc<Credentials>> {
         match self {
             Self::Plain => None,
-            Self::Tls(identity) => Some(identity),
-            Self::Confined(inner, _) | Self::Bulk(inner) => inner.identity(),
+            Self::Tls(credentials) => Some(credentials),
+            Self::Confined(inner, _) | Self::Bulk(inner) | Self::Pinged(inner, ..) => {
+                inner.credentials()
+            }
         }
     }
 
-    /// When this process's certificate expires, in seconds since 1970; `None` without one.
+    /// A server for this process's services. Its connections must come from [`Self::accept`].
     #[must_use]
-    pub fn certificate_ends(&self) -> Option<u64> {
-        self.identity()?.expires_at()
-    }
-
-    /// A server for this process's services. A client certificate is optional, but must belong to
-    /// this cluster. Each service's [`Guard`] decides about clients without one.
-    ///
-    /// # Errors
-    /// [`TransportError::Identity`].
-    pub fn server(&self) -> Result<Server, TransportError> {
-        let server = Server::builder()
+    pub fn server() -> Server {
+        Server::builder()
             .http2_keepalive_interval(Some(KEEPALIVE))
             .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
             .max_concurrent_streams(STREAMS_MAX)
-            .http2_max_local_error_reset_streams(Some(FAULTS_MAX));
-        match self.identity() {
-            None => Ok(server),
-            Some(identity) => {
-                let tls = ServerTlsConfig::new()
-                    .identity(tls_identity(identity))
-                    .client_ca_root(Certificate::from_pem(identity.authority()))
-                    .client_auth_optional(true)
-                    .timeout(HANDSHAKE_MAX);
-                server.tls_config(tls).map_err(TransportError::Identity)
-            }
-        }
+            .http2_max_local_error_reset_streams(Some(FAULTS_MAX))
+    }
+
+    /// Makes the handshake of each incoming connection. Each service's [`Guard`] decides about clients without a
+    /// certificate.
+    pub fn accept<S, I>(&self, incoming: I) -> impl Stream<Item = io::Result<Link<S>>> + use<S, I>
+    where
+        S: AsyncRead
+            + AsyncWrite
+            + Connected<ConnectInfo = TcpConnectInfo>
+            + Send
+            + Unpin
+            + 'static,
+        I: Stream<Item = io::Result<S>>,
+    {
+        let credentials = self.credentials().cloned();
+        let handshakes = incoming.map(move |stream| {
+            let credentials = credentials.clone();
+            tokio::spawn(async move {
+                let stream = stream.ok()?;
+                let address = stream.connect_info().remote_addr().map(|it| it.ip());
+                match credentials {
+                    Some(credentials) => handshake::accept(credentials, stream, address).await,
+                    None => Some(Link::plain(stream)),
+                }
+            })
+        });
+        // The listener limits the number of connections.
+        let done = handshakes.buffer_unordered(usize::MAX);
+        done.filter_map(|done| std::future::ready(done.ok().flatten().map(Ok)))
     }
 
     /// The endpoint of a coordinator.
     ///
     /// # Errors
-    /// [`TransportError`]: the address is invalid or not allowed, or the identity is unusable.
+    /// [`TransportError`]: the address is invalid or not allowed.
     pub fn endpoint(&self, address: &str) -> Result<Endpoint, TransportError> {
         match self {
             Self::Confined(inner, routes) => match routes.get(address) {
@@ -142,23 +161,20 @@ impl Transport {
             },
             Self::Bulk(inner) => Ok(inner
                 .endpoint(address)?
-                .keep_alive_timeout(BULK_KEEPALIVE_TIMEOUT)),
+                .keep_alive(KEEPALIVE, BULK_KEEPALIVE_TIMEOUT)),
+            Self::Pinged(inner, interval, timeout) => {
+                Ok(inner.endpoint(address)?.keep_alive(*interval, *timeout))
+            }
             Self::Plain => {
                 let loopback = is_loopback(address).ok_or_else(|| bad(address))?;
                 if !loopback {
                     let address = address.to_owned();
                     return Err(TransportError::PlainNotLoopback { address });
                 }
-                endpoint("http", address)
+                endpoint(address, None)
             }
-            Self::Tls(identity) => {
-                let tls = ClientTlsConfig::new()
-                    .ca_certificate(Certificate::from_pem(identity.authority()))
-                    .identity(tls_identity(identity))
-                    .domain_name(COORDINATOR_NAME);
-                endpoint("https", address)?
-                    .tls_config(tls)
-                    .map_err(TransportError::Identity)
+            Self::Tls(credentials) => {
+                endpoint(address, Some(ClientTls::Member(Arc::clone(credentials))))
             }
         }
     }
@@ -166,10 +182,7 @@ impl Transport {
     /// A guard that restricts a service to the given roles.
     #[must_use]
     pub fn guard(&self, allowed: &'static [Role]) -> Guard {
-        match self.identity() {
-            None => Guard::open(),
-            Some(identity) => Guard::of(&identity.name().cluster, allowed),
-        }
+        Guard::new(self.credentials().cloned(), allowed)
     }
 }
 
@@ -183,6 +196,10 @@ impl Dial for Transport {
         Ok(lazy_channel(&endpoint))
     }
 
+    fn generation(&self) -> u64 {
+        self.credentials().map_or(0, |it| it.generation())
+    }
+
     async fn resolve(&self, address: &str) {
         if let Ok(endpoint) = self.endpoint(address) {
             resolve(&endpoint).await;
@@ -190,30 +207,21 @@ impl Dial for Transport {
     }
 }
 
-fn tls_identity(identity: &Identity) -> tonic::transport::Identity {
-    tonic::transport::Identity::from_pem(identity.certificate(), identity.key())
-}
-
 /// The endpoint of a coordinator in a token's cluster, for a process that has no certificate yet.
 pub fn enrolment_endpoint(address: &str, token: &Token) -> Result<Endpoint, TransportError> {
-    let tls = ClientTlsConfig::new()
-        .ca_certificate(Certificate::from_pem(token.authority()))
-        .domain_name(COORDINATOR_NAME);
-    endpoint("https", address)?
-        .tls_config(tls)
-        .map_err(TransportError::Identity)
+    let authorities = Certificate::all_in(token.authority()).unwrap_or_default();
+    endpoint(address, Some(ClientTls::Joining(authorities)))
 }
 
 /// An endpoint with the cluster's standard timeouts.
-pub(crate) fn endpoint(scheme: &str, address: &str) -> Result<Endpoint, TransportError> {
+fn endpoint(address: &str, tls: Option<ClientTls>) -> Result<Endpoint, TransportError> {
     if split(address).is_none() {
         return Err(bad(address));
     }
-    Ok(Endpoint::from_shared(format!("{scheme}://{address}"))
-        .map_err(|_| bad(address))?
-        .http2_keep_alive_interval(KEEPALIVE)
-        .keep_alive_timeout(KEEPALIVE_TIMEOUT)
-        .keep_alive_while_idle(true))
+    // With `https`, tonic would add TLS of its own.
+    let http = tonic::transport::Endpoint::from_shared(format!("http://{address}"));
+    let http = http.map_err(|_| bad(address))?.keep_alive_while_idle(true);
+    Ok(Endpoint { http, tls }.keep_alive(KEEPALIVE, KEEPALIVE_TIMEOUT))
 }
 
 /// Whether an address is on the loopback interface; `None` if it is invalid.
@@ -273,7 +281,12 @@ mod tests {
         let routes = [("127.0.0.1:1".to_owned(), "127.0.0.1:2".to_owned())];
         let confined = Transport::Plain.confined_to(&routes.into());
         assert_eq!(
-            confined.endpoint("127.0.0.1:1").unwrap().uri().port_u16(),
+            confined
+                .endpoint("127.0.0.1:1")
+                .unwrap()
+                .http
+                .uri()
+                .port_u16(),
             Some(2)
         );
         let refused = confined.endpoint("127.0.0.1:3").unwrap_err();

@@ -29,6 +29,9 @@ const UNREACHABLE: &str = "aureole-unreachable";
 /// How long an address is listed there after a failed call. A caller that looks for the leader tries it again sooner.
 const UNREACHABLE_FOR: Duration = Duration::from_secs(10);
 
+/// How often it is logged that coordinators refuse this process's certificate.
+const COMPLAIN_EVERY: Duration = Duration::from_secs(60);
+
 /// The connections of one purpose, such as Raft's messages or blobs. Cheap to clone; all clones share them.
 #[derive(Clone)]
 pub struct Channels {
@@ -36,12 +39,16 @@ pub struct Channels {
     /// A connection works only while the runtime that created it has time for it.
     runtime: Handle,
     open: Arc<Mutex<BTreeMap<String, Arc<Connection>>>>,
+    /// When a refusal of this process's certificate was last logged.
+    complained: Arc<Mutex<Option<Instant>>>,
     /// When a call to an address last failed, unless one was answered since.
     failed: Arc<Mutex<BTreeMap<Arc<str>, Instant>>>,
 }
 
 struct Connection {
     channel: tonic::transport::Channel,
+    /// The dial's generation when it was made.
+    generation: u64,
     /// When the first call since the last answer began.
     waiting_since: Mutex<Option<Instant>>,
 }
@@ -80,6 +87,7 @@ impl Channels {
         Self {
             dial,
             runtime: Handle::current(),
+            complained: Arc::default(),
             open: Arc::default(),
             failed: Arc::default(),
         }
@@ -130,12 +138,14 @@ impl Channels {
 
     fn connection(&self, address: &str) -> Result<Arc<Connection>, DialError> {
         let mut open = lock(&self.open);
-        if let Some(connection) = open.get(address) {
+        let generation = self.dial.generation();
+        if let Some(connection) = open.get(address).filter(|it| it.generation == generation) {
             return Ok(Arc::clone(connection));
         }
         let _entered = self.runtime.enter();
         let connection = Arc::new(Connection {
             channel: self.dial.channel(address)?,
+            generation,
             waiting_since: Mutex::default(),
         });
         // Drop the connections to former members. Current members are reconnected on demand.
@@ -160,6 +170,20 @@ impl Channel {
         // Members judge each other through Raft.
         if self.member.is_none() {
             lock(&self.channels.failed).insert(Arc::clone(&self.address), Instant::now());
+        }
+    }
+
+    /// Logs a refusal of this process's certificate. Callers just try the next coordinator.
+    fn note_refusal(&self, headers: &HeaderMap) {
+        let status = Status::from_header_map(headers);
+        let Some(status) = status.filter(|it| it.code() == Code::Unauthenticated) else {
+            return;
+        };
+        let mut complained = lock(&self.channels.complained);
+        if complained.is_none_or(|at| at.elapsed() >= COMPLAIN_EVERY) {
+            *complained = Some(Instant::now());
+            let (coordinator, reason) = (&*self.address, status.message());
+            tracing::error!(coordinator, reason, "a coordinator refuses this process");
         }
     }
 
@@ -207,6 +231,7 @@ impl Service<Request<Body>> for Channel {
             };
             let response = call.connection.channel.clone().oneshot(request).await;
             let response = response.inspect_err(|_| call.channel.note_failure())?;
+            call.channel.note_refusal(response.headers());
             if !call.channel.is_misdirected(response.headers()) {
                 *lock(&call.connection.waiting_since) = None;
                 lock(&call.channel.channels.failed).remove(&call.channel.address);

@@ -25,6 +25,11 @@ pub trait Dial: Send + Sync + 'static {
     /// The address is malformed.
     fn channel(&self, address: &str) -> Result<Channel, DialError>;
 
+    /// Changes when the process gets new certificate files. Earlier connections then get no more calls.
+    fn generation(&self) -> u64 {
+        0
+    }
+
     /// Waits until the host's IP address is known, so that the next call's timeout includes no look-up.
     async fn resolve(&self, _address: &str) {}
 }

@@ -175,7 +175,15 @@ impl Coordinator {
     /// Records an administrative act that happened on this member. The act itself has already
     /// happened. Returns when it is recorded, or after six seconds with a message in the log.
     pub async fn record(&self, act: Act, actor: &str) {
-        self.inner.audit.record(act, actor).await;
+        let _logged = self.enact(act, actor).await;
+    }
+
+    /// Records an act that takes effect by being recorded. Works on any member.
+    ///
+    /// # Errors
+    /// Why the leader did not confirm it. It may still have taken effect.
+    pub async fn enact(&self, act: Act, actor: &str) -> Result<(), String> {
+        self.inner.audit.record(act, actor).await
     }
 
     /// Remembers the trace of a task that is about to be submitted, if it has one. Its leases and

@@ -3,6 +3,7 @@
 //! Only the leader answers; other members name the leader in their refusal. A Join waits shortly
 //! for an election, so that a worker that lost its leader finds the next one at once.
 
+mod certificate;
 mod complete;
 mod confirm;
 mod fail;
@@ -243,6 +244,7 @@ impl Workers for WorkersService {
         &self,
         request: Request<v1::JoinRequest>,
     ) -> Result<Response<Assignments>, Status> {
+        let certificate = request.extensions().get().cloned();
         let request = request.into_inner();
         let running = wire::attempts(&request.running)?;
         let lost_leader = request.lost_leader.clone();
@@ -257,6 +259,9 @@ impl Workers for WorkersService {
         // leases and its new stream.
         let admitted = self.inner.hub.admit(&worker, &instance, now);
         admitted.map_err(|turned| self.turn_away(&worker, turned))?;
+        // Before the stream opens, so that no lease goes to a worker that a revocation would miss.
+        let noted = self.inner.note_certificate(&worker, certificate).await;
+        noted.map_err(|error| self.unavailable(&error))?;
         self.expire_lost(&worker, &running)
             .await
             .map_err(|error| self.unavailable(&error))?;
@@ -291,6 +296,7 @@ impl Workers for WorkersService {
         request: Request<v1::HeartbeatRequest>,
     ) -> Result<Response<v1::HeartbeatReply>, Status> {
         self.check_leader().map_err(|status| *status)?;
+        let certificate = request.extensions().get().cloned();
         let request = request.into_inner();
         let worker = wire::worker_id(&request.worker_id)?;
         let running = wire::attempts(&request.running)?;
@@ -302,6 +308,9 @@ impl Workers for WorkersService {
                 "another process has joined with the worker id {worker}"
             )));
         }
+        // The worker may have joined before the cluster reached the level that records certificates.
+        let noted = self.inner.note_certificate(&worker, certificate).await;
+        noted.map_err(|error| self.unavailable(&error))?;
         let (held, mut lost, stale) = self.sort_running(&worker, &running);
         if stale {
             let renewed = self.renew(&worker, &held).await;

@@ -6,6 +6,8 @@
 //! together: if that made them unready, the load balancer would drop them all and reads would fail
 //! too.
 
+pub mod certificates;
+
 use std::error::Error;
 use std::time::Duration;
 
@@ -166,6 +168,11 @@ impl Handle<GetChecks, Gateway> for Desk {
         checks.push(workers(self));
         checks.extend(signers(self));
         checks.extend(archive(self).await);
+        let of_peers = self
+            .credentials
+            .get()
+            .and_then(|it| certificates::of_peers(it));
+        certificates::add(&mut checks, of_peers);
         Ok(checks)
     }
 }

@@ -119,6 +119,8 @@ pub struct Parts {
     intake: Arc<intake::Intake>,
     /// Sends webhook events. Unset if webhooks are off.
     dispatcher: OnceLock<Dispatcher>,
+    /// Has the certificates of the leader's peers, for its health. Unset without TLS.
+    credentials: OnceLock<Arc<aureole_authority::Credentials>>,
     /// Unset in a build without Midnight.
     midnight_params: OnceLock<ceremonies::ParamsSource>,
     /// A lock for each submission in progress, by the id that its task will have.
@@ -196,6 +198,7 @@ impl Desk {
             statements: statements::Statements::default(),
             intake: Arc::default(),
             dispatcher: OnceLock::new(),
+            credentials: OnceLock::new(),
             midnight_params: OnceLock::new(),
             submitting: Mutex::default(),
             uses: Mutex::default(),

@@ -1,26 +1,75 @@
-//! This process's own certificates: it takes new files while it runs.
+//! This process's own certificates: it takes new files while it runs, and warns before they expire.
+
+pub(crate) mod renewal;
+pub(crate) mod service;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::tls::{ApiCertificate, Reloader};
+use aureole_api::rest::Check;
+use tokio::sync::watch;
+
+use crate::config::Config;
+use crate::health::certificates as health;
+use crate::tls::{
+    ApiCertificate, Authority, AuthorityError, Credentials, Identity, IdentityError, Reloader,
+    Transport,
+};
 
 /// How often the files are read. They have a few kilobytes.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
-/// The certificates that this process shows.
+/// The certificates that this process shows, and the authority that it signs with.
 #[derive(Debug, Default)]
 pub(crate) struct OwnCertificates {
+    credentials: Option<Arc<Credentials>>,
+    api: Option<Arc<ApiCertificate>>,
+    /// Set with `tls.enrol`.
+    pub(crate) authority: Option<watch::Receiver<Arc<Authority>>>,
     reloaders: Vec<Reloader>,
 }
 
 // === impl OwnCertificates ===
 
 impl OwnCertificates {
-    pub(crate) fn new(api: Option<Arc<ApiCertificate>>) -> Self {
-        let of_api = api.map(|api| Reloader::new(api.files().to_vec(), move || api.reload()));
-        let reloaders = of_api.into_iter().collect();
-        Self { reloaders }
+    pub(crate) fn new(
+        config: &Config,
+        transport: &Transport,
+        api: Option<Arc<ApiCertificate>>,
+    ) -> Result<Self, AuthorityError> {
+        let mut own = Self {
+            credentials: transport.credentials().cloned(),
+            api,
+            ..Self::default()
+        };
+        if let Some(api) = own.api.clone() {
+            own.reloaders
+                .push(Reloader::new(api.files().to_vec(), move || api.reload()));
+        }
+        let Some(credentials) = own.credentials.clone() else {
+            return Ok(own);
+        };
+        let folder = config.tls_dir();
+        own.reloaders.push(Reloader::new(
+            Identity::files(&folder).to_vec(),
+            move || {
+                Ok::<_, IdentityError>(credentials.replace(credentials.identity().reload(&folder)?))
+            },
+        ));
+        if config.tls.enrol {
+            let folder = config.tls_dir();
+            let authority = watch::Sender::new(Arc::new(Authority::load(&folder)?));
+            own.authority = Some(authority.subscribe());
+            own.reloaders.push(Reloader::new(
+                Authority::files(&folder).to_vec(),
+                move || {
+                    let new = Arc::new(Authority::load(&folder)?);
+                    let old = authority.send_replace(Arc::clone(&new));
+                    Ok::<_, AuthorityError>(old.certificate() != new.certificate())
+                },
+            ));
+        }
+        Ok(own)
     }
 
     /// Takes new files, for as long as it is polled.
@@ -32,5 +81,38 @@ impl OwnCertificates {
             // It fails only when the process stops.
             let _looked = tokio::task::spawn_blocking(look).await;
         }
+    }
+
+    /// When the first of them expires, in seconds since 1970.
+    pub(crate) fn first_end(&self) -> Option<u64> {
+        self.ends().into_iter().map(|(_, end)| end).min()
+    }
+
+    /// Adds the check `certificates`, if there is anything to warn of.
+    pub(crate) fn warn(&self, checks: &mut Vec<Check>) {
+        let ends = self.ends().into_iter();
+        health::add(
+            checks,
+            ends.filter_map(|(whose, end)| health::expiry(whose, end)),
+        );
+        health::add(
+            checks,
+            self.credentials.as_deref().and_then(health::of_peers),
+        );
+        let refuses = self.reloaders.iter().any(Reloader::refuses);
+        let warning = "this process cannot use its new certificate files, see its log";
+        health::add(checks, refuses.then(|| warning.to_owned()));
+    }
+
+    fn ends(&self) -> Vec<(&'static str, u64)> {
+        let api = self.api.iter();
+        let mut ends = Vec::from_iter(api.map(|it| ("the API's", it.certificate().expires_at())));
+        if let Some(identity) = self.credentials.as_ref().map(|it| it.identity()) {
+            ends.push(("this process's", identity.certificate().expires_at()));
+            let mut authorities = identity.authorities().iter();
+            let signer = authorities.find(|it| it.id() == identity.facts().authority);
+            ends.extend(signer.map(|it| ("the authority's", it.expires_at())));
+        }
+        ends
     }
 }

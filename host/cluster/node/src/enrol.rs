@@ -1,4 +1,5 @@
-//! How a worker or a gateway gets its certificate with a join token and nothing else.
+//! How a worker or a gateway gets its certificate with a join token and nothing else, and how
+//! a coordinator renews any process's.
 //!
 //! ```text
 //!  joiner: key, request ── TLS pinned to the token's authority ──▸ coordinator with the authority's key
@@ -8,20 +9,22 @@
 //! The private key never leaves the joining process. Only coordinators with `tls.enrol = true`
 //! sign, and each certificate is recorded in the trail.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use aureole_api::internal::v1::enrol_client::EnrolClient;
 use aureole_api::internal::v1::enrol_server::{self, EnrolServer};
-use aureole_api::internal::v1::{SignReply, SignRequest};
+use aureole_api::internal::v1::{RenewRequest, SignReply, SignRequest};
 use aureole_coordinator::Coordinator;
-use aureole_ledger::{Act, CertificateOrigin, TokenId};
+use aureole_ledger::{Act, CertificateOrigin, REVOCATION_LEVEL, Revoked, TokenId};
+use tokio::sync::watch;
 use tonic::{Code, Request, Response, Status};
 
 use crate::config::{Config, NodeRole};
 use crate::tls::{
-    Authority, AuthorityError, FileError, Identity, IdentityError, KeyRequest, Role, Token,
-    TokenError, TransportError, enrolment_endpoint, explain, lazy_channel, resolve,
+    Authority, AuthorityError, Certificate, FileError, Guard, Identity, IdentityError, KeyRequest,
+    Role, Token, TokenError, TransportError, enrolment_endpoint, explain, lazy_channel, resolve,
 };
 
 /// A token, a name and a request are 2 KiB together.
@@ -29,6 +32,9 @@ const MESSAGE_BYTES_MAX: usize = 16 << 10;
 
 /// How long to wait for the coordinator's answer.
 const SIGN_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The part of its life before which no certificate is renewed. Processes ask later, so clocks may differ.
+const RENEWABLE_AGE: f64 = 0.5;
 
 /// Why a process did not get a certificate.
 #[derive(Debug, thiserror::Error)]
@@ -80,7 +86,9 @@ pub(crate) struct EnrolService {
 #[derive(Debug)]
 pub(crate) struct Signer {
     /// The authority that issues them.
-    pub(crate) authority: Authority,
+    pub(crate) authority: watch::Receiver<Arc<Authority>>,
+    /// Admits the processes that may renew.
+    pub(crate) guard: Guard,
     /// Records each certificate in the trail.
     pub(crate) coordinator: Coordinator,
 }
@@ -92,23 +100,38 @@ impl EnrolService {
     pub(crate) fn server(signer: Option<Signer>) -> EnrolServer<Self> {
         EnrolServer::new(Self { signer }).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
-}
 
-#[async_trait]
-impl enrol_server::Enrol for EnrolService {
-    async fn sign(&self, request: Request<SignRequest>) -> Result<Response<SignReply>, Status> {
+    fn signer(&self) -> Result<(&Signer, Arc<Authority>), Status> {
         let Some(signer) = &self.signer else {
             return Err(Status::failed_precondition(
                 "this coordinator signs no certificates: ask one with tls.enrol = true, or use \
                  `aureole cluster certificate`",
             ));
         };
+        Ok((signer, Arc::clone(&signer.authority.borrow())))
+    }
+}
+
+#[async_trait]
+impl enrol_server::Enrol for EnrolService {
+    async fn sign(&self, request: Request<SignRequest>) -> Result<Response<SignReply>, Status> {
+        let (signer, authority) = self.signer()?;
         let request = request.into_inner();
         let refused = |error: TokenError| Status::unauthenticated(error.to_string());
         let token: Token = request.token.parse().map_err(refused)?;
-        let role = signer.authority.accept(&token).map_err(refused)?;
-        let (name, certificate) = signer
-            .authority
+        let role = authority.accept(&token).map_err(refused)?;
+        // A member that is behind may still sign. The certificate names its token, so it is refused later.
+        let revoked = Revoked::Token(token.id());
+        if signer
+            .coordinator
+            .read(|state| state.revocation_list().contains(revoked))
+        {
+            tracing::warn!(token = %token.id(), "refused a revoked join token");
+            return Err(Status::unauthenticated(
+                "the token is revoked; make a new one with `aureole cluster token new`",
+            ));
+        }
+        let (name, certificate) = authority
             .answer(
                 role,
                 &request.name,
@@ -123,6 +146,42 @@ impl enrol_server::Enrol for EnrolService {
         // certificate.
         let signed = Act::CertificateSigned { name };
         signer.coordinator.record(signed, &actor).await;
+        Ok(Response::new(SignReply { certificate }))
+    }
+
+    async fn renew(&self, request: Request<RenewRequest>) -> Result<Response<SignReply>, Status> {
+        let (signer, authority) = self.signer()?;
+        let caller = signer.guard.caller(&request)?;
+        let caller = caller.ok_or_else(|| Status::unauthenticated("no certificate was shown"))?;
+        let old = match request.into_inner().api_certificate {
+            None => Some(caller.certificate.clone()),
+            Some(_) if caller.name.role == Role::Worker => None,
+            Some(der) => Certificate::from_der(&der).filter(Certificate::is_for_api),
+        };
+        let old = old.ok_or_else(|| {
+            Status::invalid_argument("this is no certificate of the caller's API")
+        })?;
+        if !(RENEWABLE_AGE..1.0).contains(&old.age()) {
+            return Err(Status::out_of_range(
+                "by the coordinator's clock the certificate is too new to be renewed, or has expired",
+            ));
+        }
+        let (level, token) = signer.coordinator.read(|state| {
+            (
+                state.level(),
+                state.revocation_list().token_of(&caller.facts),
+            )
+        });
+        // Only then does the ledger know which tokens gave the certificates of earlier releases.
+        if level < REVOCATION_LEVEL {
+            return Err(Status::unavailable(
+                "certificates are renewed once every coordinator is upgraded",
+            ));
+        }
+        let origin = token.map_or(CertificateOrigin::Operator, CertificateOrigin::Token);
+        let renewed = authority.renew(&old, origin);
+        let certificate = renewed.map_err(|error| Status::permission_denied(error.to_string()))?;
+        tracing::info!(name = %caller.name, id = %old.id(), "signed a renewal");
         Ok(Response::new(SignReply { certificate }))
     }
 }
@@ -183,10 +242,11 @@ pub async fn enrol(config: &Config, address: &str, token: &Token) -> Result<bool
         name: name.clone(),
         request: request.der().to_vec(),
     };
-    let endpoint = enrolment_endpoint(address, token)?.timeout(SIGN_TIMEOUT);
+    let endpoint = enrolment_endpoint(address, token)?;
     resolve(&endpoint).await;
     let channel = lazy_channel(&endpoint);
-    let reply = EnrolClient::new(channel).sign(sign).await;
+    let reply = tokio::time::timeout(SIGN_TIMEOUT, EnrolClient::new(channel).sign(sign)).await;
+    let reply = reply.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer in time")));
     let reply = reply.map_err(|status| EnrolError::Refused {
         address: address.to_owned(),
         reason: refusal_reason(&status),

@@ -38,6 +38,7 @@ mod upkeep;
 use aureole_desk::{self as desk, health, history, post, secret, verifier};
 
 pub use aureole_authority as tls;
+pub use aureole_desk::health::certificates::expiry;
 pub use aureole_desk::{Mismatch, Schema, canonical_params, ledger_naming};
 pub use aureole_gateway::{ApiKey, KeyHash};
 pub use config::{
@@ -53,6 +54,6 @@ pub use init::{InitError, NewCluster, Plan, init_cluster};
 pub use log_key::LogKeyError;
 pub use node::{Node, StartError};
 pub use operator::{
-    ArchiveReport, ClusterReport, Collection, MemberCollection, MemberReport, MoveReport, Operator,
-    OperatorError,
+    ArchiveReport, CertificateReport, CertificatesReport, ClusterReport, Collection,
+    MemberCollection, MemberReport, MoveReport, Operator, OperatorError, RevokeTarget,
 };

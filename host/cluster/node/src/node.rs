@@ -29,7 +29,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::coordinator::Member;
 use self::gateway::Listeners;
-use crate::certificates::OwnCertificates;
+use crate::certificates::{OwnCertificates, renewal::Renewal};
 use crate::config::{Config, ConfigError, Founding, NodeRole};
 use crate::first_party::{self, Registration};
 use crate::hot::TaskCache;
@@ -175,13 +175,13 @@ impl Node {
         let mut sources = Sources::new(meters.clone(), config.role_names());
         let transport = transport(&config)?.confined_to(&config.cluster.routes);
         resolve_coordinators(&config, &transport);
-        sources.certificate_ends = transport.certificate_ends();
         let stop = CancellationToken::new();
         let api_certificate = listeners.as_ref().and_then(|it| it.certificate.clone());
-        let certificates = Arc::new(OwnCertificates::new(api_certificate));
+        let certificates = Arc::new(OwnCertificates::new(&config, &transport, api_certificate)?);
+        sources.certificates = Arc::clone(&certificates);
         tokio::spawn(
             stop.clone()
-                .run_until_cancelled_owned(certificates.reload()),
+                .run_until_cancelled_owned(Arc::clone(&certificates).reload()),
         );
         let cache = config.cache.open()?;
         let speeds = aureole_coordinator::Speeds::default();
@@ -223,9 +223,16 @@ impl Node {
             false => None,
         };
         let local = match &member {
-            Some(member) => Some(member.open(&config, &transport, &stop).await?),
+            Some(member) => Some(
+                member
+                    .open(&config, &transport, &certificates, &stop)
+                    .await?,
+            ),
             None => None,
         };
+        let coordinator = member.as_ref().map(|it| it.coordinator().clone());
+        let renewal = Renewal::new(&config, Arc::clone(&certificates), &transport, coordinator);
+        tokio::spawn(stop.clone().run_until_cancelled_owned(renewal.run()));
         sources.member = member.as_ref().map(Member::source);
         let blobs = match (&member, &sources.worker) {
             (Some(member), _) => Some(member.blobs().clone()),
@@ -237,6 +244,7 @@ impl Node {
         let verifier = verifying::of_gateway(&config, local.as_ref(), meters.verify())?;
         let mut relay = relay(&config, local, transport, cache.clone(), auth_cache);
         relay.verifier = verifier;
+        relay.certificates = certificates;
         let relay = Arc::new(relay);
         if let (Some(member), false) = (&member, config.unsafe_setup) {
             let sharing = ceremony::CeremonySync {
@@ -411,7 +419,7 @@ fn transport(config: &Config) -> Result<Transport, StartError> {
         false => Role::Worker,
     };
     let identity = Identity::load(&config.tls_dir(), role)?;
-    Ok(Transport::Tls(Arc::new(identity)))
+    Ok(Transport::tls(identity))
 }
 
 /// Looks up all coordinators in the background, so that a change of leader finds their addresses known.

@@ -3,8 +3,9 @@
 //! Given several coordinators, it uses the first that knows a leader. Connecting is not enough: a
 //! hung coordinator accepts connections but never replies, and a new one belongs to no group yet.
 
+mod certificates;
+
 use std::error::Error;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use aureole_api::internal::v1::member_collected::Outcome;
@@ -18,6 +19,7 @@ use serde::Serialize;
 use tonic::transport::Channel;
 use tonic::{Code, Response, Status};
 
+pub use self::certificates::{CertificateReport, CertificatesReport, RevokeTarget};
 use crate::config::{Config, ConfigError};
 use crate::tls::{
     Identity, IdentityError, Role, Transport, TransportError, explain, lazy_channel, resolve,
@@ -46,6 +48,7 @@ pub struct Operator {
     address: String,
     members: MembersClient<Channel>,
     upkeep: UpkeepClient<Channel>,
+    channel: Channel,
 }
 
 /// The status of a cluster.
@@ -203,7 +206,8 @@ impl Operator {
         Ok(Self {
             address: address.to_owned(),
             members: MembersClient::new(channel.clone()),
-            upkeep: UpkeepClient::new(channel),
+            upkeep: UpkeepClient::new(channel.clone()),
+            channel,
         })
     }
 
@@ -276,7 +280,7 @@ impl Operator {
         let transport = match config.tls.enabled {
             true => {
                 let identity = Identity::load(&config.tls_dir(), Role::Coordinator)?;
-                Transport::Tls(Arc::new(identity))
+                Transport::tls(identity)
             }
             false => Transport::Plain,
         };

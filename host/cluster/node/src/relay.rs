@@ -29,6 +29,7 @@ mod verifying;
 use std::any::Any;
 use std::fmt;
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -48,6 +49,7 @@ pub(crate) use verifying::GatewayVerifier;
 use self::probe::LeaderProbe;
 use self::remote::Remote;
 use self::retries::{Retries, Wait, travel_time};
+use crate::certificates::OwnCertificates;
 use crate::desk::Desk;
 use crate::first_party::{Pending, list_unprepared};
 use crate::health;
@@ -83,6 +85,8 @@ pub(crate) struct Relay {
     pub(crate) first_party: Pending,
     /// Set if this process verifies its callers' proofs.
     pub(crate) verifier: Option<GatewayVerifier>,
+    /// This process's certificates, for its health.
+    pub(crate) certificates: Arc<OwnCertificates>,
 }
 
 // === impl Relay ===
@@ -104,6 +108,7 @@ impl Relay {
             auth_cache,
             first_party: Pending::default(),
             verifier: None,
+            certificates: Arc::default(),
         }
     }
 
@@ -123,6 +128,7 @@ impl Relay {
             auth_cache,
             first_party: Pending::default(),
             verifier: None,
+            certificates: Arc::default(),
         }
     }
 
@@ -296,7 +302,9 @@ impl Platform for Relay {
     async fn health(&self) -> rest::Health {
         let leader_report = self.leader_report().await;
         let local = self.local().map(|local| (&local.desk, local.member));
-        health::of(local, &leader_report, self.task_cache.state().await).await
+        let mut health = health::of(local, &leader_report, self.task_cache.state().await).await;
+        self.certificates.warn(&mut health.checks);
+        health
     }
 }
 

@@ -21,6 +21,7 @@ pub(super) async fn run(context: &Context, options: List) -> anyhow::Result<()> 
     } else {
         options.limit.into()
     };
+    let workers = options.worker.clone();
     let mut query = query(options)?;
     let mut listed = TaskPage {
         tasks: Vec::new(),
@@ -29,7 +30,11 @@ pub(super) async fn run(context: &Context, options: List) -> anyhow::Result<()> 
     let mut empty = true;
     while left > 0 {
         query.limit = Some(u32::try_from(left).map_or(PAGE, |left| left.min(PAGE)));
-        let page = client.tasks(&query).await?;
+        let mut page = client.tasks(&query).await?;
+        // The archive has no index of workers, so the node cannot filter by them.
+        page.tasks.retain(|task| {
+            workers.is_empty() || task.attempts.iter().any(|it| workers.contains(&it.worker))
+        });
         left = left.saturating_sub(page.tasks.len() as u64);
         empty &= page.tasks.is_empty();
         query.before.clone_from(&page.next);

@@ -87,7 +87,7 @@ impl MembersService {
         let done = tokio::spawn(async move {
             let (status, act) = group.carry_out(verb, &asked).await;
             if let (Some(act), Some(actor)) = (act, &asked.actor) {
-                audit.record(act, actor).await;
+                let _logged = audit.record(act, actor).await;
             }
             status
         });

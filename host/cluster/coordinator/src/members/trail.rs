@@ -53,8 +53,8 @@ impl AuditRecorder {
     }
 
     /// Records an act on the trail. Returns when it is recorded or the failure is logged, after
-    /// `RECORD_PATIENCE` at the latest.
-    pub(crate) async fn record(&self, act: Act, actor: &str) {
+    /// `RECORD_PATIENCE` at the latest. The error is the failure's cause.
+    pub(crate) async fn record(&self, act: Act, actor: &str) -> Result<(), String> {
         tracing::info!(target: "audit", actor, ?act, "administrative act");
         let command = Command::from(commands::RecordAct {
             act,
@@ -79,7 +79,9 @@ impl AuditRecorder {
         if !matches!(told, Ok(true)) {
             tracing::error!(target: "audit", ?command, why,
                 "an administrative act could not be recorded");
+            return Err(why);
         }
+        Ok(())
     }
 
     /// Sends an act to the leader, as far as this member knows it.

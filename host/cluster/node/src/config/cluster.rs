@@ -83,7 +83,7 @@ pub struct Tls {
     pub enabled: bool,
     /// The folder of this process's certificate and key. Default: `tls` below the data directory.
     pub dir: Option<PathBuf>,
-    /// Whether this coordinator signs certificates for join tokens. It then needs the authority's
+    /// Whether this coordinator renews certificates and signs them for join tokens. It then needs the authority's
     /// key, `ca.key`, in that folder. That key can impersonate any process of the cluster.
     pub enrol: bool,
 }

@@ -11,6 +11,7 @@ use aureole_api::internal::v1::enrol_client::EnrolClient;
 use aureole_ledger::Act;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
 use tokio::time::timeout;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::service::interceptor::InterceptedService;
@@ -19,7 +20,9 @@ use tonic::{Code, Status};
 use super::{EnrolError, EnrolService, Signer, enrol, needs_enrolment};
 use crate::config::{Config, NodeRole};
 pub(crate) use crate::single::SingleCoordinator;
-use crate::tls::{Authority, Identity, Role, TokenError, Transport, enrolment_endpoint, explain};
+use crate::tls::{
+    Authority, Identity, Role, TokenError, Transport, enrolment_endpoint, explain, lazy_channel,
+};
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
@@ -28,7 +31,8 @@ impl SingleCoordinator {
     fn signs(&self, authority: &Authority) -> Option<Signer> {
         let (certificate, key) = (authority.certificate_pem(), authority.key_pem());
         Some(Signer {
-            authority: Authority::from_pem(certificate, &key).unwrap(),
+            authority: watch::channel(Arc::new(Authority::from_pem(certificate, &key).unwrap())).1,
+            guard: Transport::Plain.guard(&[]),
             coordinator: self.coordinator.clone(),
         })
     }
@@ -37,18 +41,18 @@ impl SingleCoordinator {
 /// Starts the Enrol service, with or without a signer, and returns its address.
 async fn start_server(authority: &Authority, signs: Option<Signer>) -> String {
     let identity = authority.issue(Role::Coordinator, "c1").unwrap();
-    let transport = Transport::Tls(Arc::new(identity));
-    let router = transport
-        .server()
-        .unwrap()
-        .add_service(EnrolService::server(signs));
-    serve(router).await
+    let transport = Transport::tls(identity);
+    serve(
+        &transport,
+        Transport::server().add_service(EnrolService::server(signs)),
+    )
+    .await
 }
 
-async fn serve(router: tonic::transport::server::Router) -> String {
+async fn serve(transport: &Transport, router: tonic::transport::server::Router) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
-    tokio::spawn(router.serve_with_incoming(TcpListenerStream::new(listener)));
+    tokio::spawn(router.serve_with_incoming(transport.accept(TcpListenerStream::new(listener))));
     address
 }
 
@@ -145,7 +149,7 @@ async fn an_invalid_request_and_an_invalid_name_are_refused() {
     let (authority, alone) = (Authority::new().unwrap(), SingleCoordinator::new().await);
     let address = start_server(&authority, alone.signs(&authority)).await;
     let token = authority.token(Role::Worker, HOUR).unwrap();
-    let channel = enrolment_endpoint(&address, &token).unwrap().connect_lazy();
+    let channel = lazy_channel(&enrolment_endpoint(&address, &token).unwrap());
     let ask = async |name: &str, text: &str| -> Status {
         let request = SignRequest {
             token: text.to_owned(),
@@ -178,8 +182,12 @@ async fn a_peer_that_never_begins_its_handshake_loses_its_connection() {
 
 #[tokio::test]
 async fn streams_and_stream_errors_of_a_peer_are_limited() {
-    let mut server = Transport::Plain.server().unwrap();
-    let address = serve(server.add_service(EnrolService::server(None))).await;
+    let mut server = Transport::server();
+    let address = serve(
+        &Transport::Plain,
+        server.add_service(EnrolService::server(None)),
+    )
+    .await;
     let mut peer = TcpStream::connect(address.as_str()).await.unwrap();
     let mut frames = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0".to_vec();
     // A 17-byte request with a header that HTTP/2 forbids. Each is reset, and the last exceeds the
@@ -253,24 +261,24 @@ async fn a_file_where_the_folder_should_be_is_named() {
 async fn strangers_foreigners_and_other_roles_are_refused_over_tls_where_only_coordinators_call() {
     let (authority, other) = (Authority::new().unwrap(), Authority::new().unwrap());
     let identity = authority.issue(Role::Coordinator, "c1").unwrap();
-    let transport = Transport::Tls(Arc::new(identity));
+    let transport = Transport::tls(identity);
     // Any service will do: the guard decides before it sees a request.
     let guarded = InterceptedService::new(
         EnrolService::server(None),
         transport.guard(&[Role::Coordinator]),
     );
-    let address = serve(transport.server().unwrap().add_service(guarded)).await;
+    let address = serve(&transport, Transport::server().add_service(guarded)).await;
     let call = async |channel| {
         let mut client = EnrolClient::new(channel);
         client.sign(SignRequest::default()).await.unwrap_err()
     };
     let with = |authority: &Authority, role| {
         let identity = authority.issue(role, "p").unwrap();
-        let transport = Transport::Tls(Arc::new(identity));
-        transport.endpoint(&address).unwrap().connect_lazy()
+        let transport = Transport::tls(identity);
+        lazy_channel(&transport.endpoint(&address).unwrap())
     };
     let token = authority.token(Role::Worker, HOUR).unwrap();
-    let stranger = enrolment_endpoint(&address, &token).unwrap().connect_lazy();
+    let stranger = lazy_channel(&enrolment_endpoint(&address, &token).unwrap());
     let refused = call(stranger).await;
     assert_eq!(refused.code(), Code::Unauthenticated, "{refused}");
     for role in [Role::Worker, Role::Gateway, Role::Admin] {
@@ -282,7 +290,7 @@ async fn strangers_foreigners_and_other_roles_are_refused_over_tls_where_only_co
     let why = explain(&refused).unwrap_or_default();
     assert!(why.contains("another cluster"), "{refused}: {why}");
     // A plain connection ends in the handshake.
-    let plain = Transport::Plain.endpoint(&address).unwrap().connect_lazy();
+    let plain = lazy_channel(&Transport::Plain.endpoint(&address).unwrap());
     let refused = call(plain).await;
     assert_ne!(refused.code(), Code::FailedPrecondition, "{refused}");
     // An allowed role reaches the service.

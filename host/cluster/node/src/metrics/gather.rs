@@ -17,6 +17,7 @@ use tokio::sync::watch;
 
 use super::facts::{ArchiveFacts, Facts, JoinedWorker, LeaderFacts, MemberFacts, WorkerFacts};
 use super::sheet;
+use crate::certificates::OwnCertificates;
 use crate::history::History;
 use crate::{archivist, health};
 
@@ -29,8 +30,7 @@ pub(crate) struct Sources {
     meters: Meters,
     started_at: u64,
     roles: String,
-    /// When the process's certificate expires, in seconds since 1970.
-    pub(crate) certificate_ends: Option<u64>,
+    pub(crate) certificates: Arc<OwnCertificates>,
     /// Set while the disk hangs. The page then shows no sizes of files.
     pub(crate) disk_hangs: Arc<AtomicBool>,
     pub(crate) member: Option<MemberSource>,
@@ -68,7 +68,7 @@ impl Sources {
             // A clock before 1970 counts as unset, and gives 0.
             started_at: started.map_or(0, |since| since.as_secs()),
             roles,
-            certificate_ends: None,
+            certificates: Arc::default(),
             disk_hangs: Arc::default(),
             member: None,
             worker: None,
@@ -109,6 +109,7 @@ impl Sources {
         } else {
             checks.extend(health::speed(&self.slow_parts()));
         }
+        self.certificates.warn(&mut checks);
         Health {
             ready,
             version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -141,7 +142,7 @@ impl Sources {
         Facts {
             started_at: self.started_at,
             roles: self.roles.clone(),
-            certificate_ends: self.certificate_ends,
+            certificate_ends: self.certificates.first_end(),
             slow: self.slow_parts(),
             member: match &self.member {
                 Some(member) => Some(member.look(has_disk).await),

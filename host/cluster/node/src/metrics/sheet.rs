@@ -53,8 +53,7 @@ fn process(sheet: &mut Sheet, facts: &Facts) -> SheetResult {
         sheet.figure(
             Gauge,
             "aureole_certificate_expiry_timestamp_seconds",
-            "When the process's cluster certificate expires, in seconds since 1970. A new one is loaded \
-             only at a start.",
+            "When the first of the process's certificates expires, in seconds since 1970.",
             figure(ends),
         )?;
     }

@@ -146,7 +146,6 @@ impl Acceptor {
 
 // === impl Connection ===
 
-/// Uses the TCP stream's own info type, because tonic looks up the peer's certificate by this type.
 impl Connected for Connection {
     type ConnectInfo = TcpConnectInfo;
 

@@ -33,6 +33,8 @@ use super::disk::DiskGuard;
 use super::runtimes::{self, OnRuntime};
 use super::{StartError, bind, cores, provers_config, sandboxes_config};
 use crate::archivist;
+use crate::certificates::OwnCertificates;
+use crate::certificates::service::{CertificatesService, follow_revocations};
 use crate::config::{Config, Founding};
 use crate::descriptors;
 use crate::desk::check::Checker;
@@ -47,7 +49,7 @@ use crate::open_history::open_history;
 use crate::post::{self, LedgerOutbox};
 use crate::relay::{DeskService, Local};
 use crate::secret::Secret;
-use crate::tls::{Authority, Role, Transport};
+use crate::tls::{Role, Transport};
 use crate::upkeep::UpkeepService;
 use crate::verifier::ChildVerifier;
 
@@ -184,6 +186,7 @@ impl Member {
         &self,
         config: &Config,
         transport: &Transport,
+        certificates: &OwnCertificates,
         stop: &CancellationToken,
     ) -> Result<Local, StartError> {
         let checker = match &self.checker {
@@ -208,6 +211,11 @@ impl Member {
         );
         #[cfg(feature = "midnight")]
         desk.set_midnight_params(super::midnight::params_source(config));
+        if let Some(credentials) = transport.credentials() {
+            desk.watch_certificates(Arc::clone(credentials));
+            let following = follow_revocations(self.coordinator.clone(), Arc::clone(credentials));
+            tokio::spawn(stop.clone().run_until_cancelled_owned(following));
+        }
         let mut background = vec![];
         background.extend(self.post(config, &desk, stop)?);
         let local = Local {
@@ -223,7 +231,19 @@ impl Member {
             .take();
         background.push(archivist);
         if let Some(listener) = listener {
-            background.push(self.serve(config, listener, transport, local.clone(), stop)?);
+            let signer = certificates.authority.clone().map(|authority| Signer {
+                authority,
+                guard: transport.guard(&[Role::Coordinator, Role::Gateway, Role::Worker]),
+                coordinator: self.coordinator.clone(),
+            });
+            background.push(self.serve(
+                config,
+                listener,
+                transport,
+                local.clone(),
+                signer,
+                stop,
+            )?);
         }
         self.background
             .lock()
@@ -262,6 +282,7 @@ impl Member {
         (address, listener): (SocketAddr, TcpListener),
         transport: &Transport,
         local: Local,
+        signer: Option<Signer>,
         stop: &CancellationToken,
     ) -> Result<JoinHandle<()>, StartError> {
         let members = transport.guard(&[Role::Coordinator]);
@@ -284,15 +305,8 @@ impl Member {
             coordinator.clone(),
             self.history.archive().cloned(),
         );
-        let signer = match config.tls.enrol {
-            true => Some(Signer {
-                authority: Authority::load(&config.tls_dir())?,
-                coordinator: coordinator.clone(),
-            }),
-            false => None,
-        };
-        let router = transport
-            .server()?
+        let certificates = CertificatesService::server(coordinator.clone(), transport);
+        let router = Transport::server()
             .layer(InterceptorLayer::new(Addressee(coordinator.id())))
             .add_service(InterceptedService::new(
                 coordinator.raft_service(),
@@ -311,6 +325,7 @@ impl Member {
                 members,
             ))
             .add_service(guarded(coordinator.members_service(), operators.clone()))
+            .add_service(guarded(certificates, operators.clone()))
             .add_service(guarded(upkeep, operators))
             // No guard: a process that joins with a token has no certificate yet.
             .add_service(OnRuntime::here(EnrolService::server(signer)))
@@ -335,9 +350,9 @@ impl Member {
         let listener = runtimes::move_listener(listener, &runtime)
             .map_err(|source| StartError::Listen { address, source })?;
         let most = descriptors::connections("internal", descriptors::INTERNAL_MAX);
-        let stop = stop.clone();
+        let (stop, transport) = (stop.clone(), transport.clone());
         Ok(runtime.spawn(async move {
-            let incoming = acceptor::incoming(listener, most);
+            let incoming = transport.accept(acceptor::incoming(listener, most));
             let served =
                 router.serve_with_incoming_shutdown(incoming, stop.clone().cancelled_owned());
             // Streams of workers and members never end by themselves, so the wait is limited.
@@ -444,8 +459,10 @@ fn member_config(
         Some(ArchivePlace::File(_)) => Some(SQLITE_REFUSES_MEMBERS.to_owned()),
         Some(ArchivePlace::Postgres(_)) | None => None,
     };
-    if let Some(identity) = transport.identity() {
-        member.cluster.clone_from(&identity.name().cluster);
+    if let Some(credentials) = transport.credentials() {
+        member
+            .cluster
+            .clone_from(&credentials.identity().name().cluster);
     }
     let members: BTreeMap<u64, String> = config.cluster.members()?;
     member.founding = match config.cluster.founding {

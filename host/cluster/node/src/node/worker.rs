@@ -42,6 +42,10 @@ impl Dial for Connector {
         }
         self.transport.channel(address)
     }
+
+    fn generation(&self) -> u64 {
+        self.transport.generation()
+    }
 }
 
 /// Starts the worker. If this process has a coordinator, the worker connects to it.

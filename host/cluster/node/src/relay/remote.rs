@@ -7,7 +7,7 @@ use aureole_api::Problem;
 use aureole_api::internal::v1::desk_client::DeskClient;
 use aureole_api::internal::v1::{self, blob_part, upload_part, verb_reply};
 use aureole_api::leader::{LeaderSearch, Redirect};
-use aureole_channels::{Channel, Channels, DialError};
+use aureole_channels::{Channel, Channels};
 use aureole_ledger::Digest;
 use aureole_telemetry::TRACEPARENT;
 use aureole_verbs::{Answer as _, Blob, Principal, PutPlugin, Verb, WireAnswer};
@@ -15,7 +15,7 @@ use bytes::Bytes;
 use tonic::{Response, Status};
 
 use super::RelayError;
-use crate::tls::{Transport, explain, lazy_channel};
+use crate::tls::{Transport, explain};
 
 /// Largest message: a task with its proof, or a call with an input of 8 MiB in which every byte may
 /// be escaped.
@@ -53,16 +53,7 @@ pub(super) struct Remote {
 impl Remote {
     pub(super) fn new(transport: Transport, search: LeaderSearch) -> Self {
         let bulk = Transport::Bulk(Box::new(transport.clone()));
-        let small = move |address: &str| {
-            let endpoint = transport.endpoint(address).map_err(|error| DialError {
-                address: address.to_owned(),
-                reason: error.to_string(),
-            })?;
-            let endpoint = endpoint.http2_keep_alive_interval(KEEPALIVE);
-            Ok(lazy_channel(
-                &endpoint.keep_alive_timeout(KEEPALIVE_TIMEOUT),
-            ))
-        };
+        let small = Transport::Pinged(Box::new(transport), KEEPALIVE, KEEPALIVE_TIMEOUT);
         Self {
             search,
             small: Channels::new(Arc::new(small)),
