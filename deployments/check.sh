@@ -365,6 +365,12 @@ bootstrap_compose() {
     check "bootstrap/compose: a gateway's volume is refilled" compose_init "$bin" "" refill gateway-2
     check "bootstrap/compose: it serves HTTPS again" sh -c "cd $work/volumes/gateway-2 && grep -x 'tls = true' node.toml \
         && openssl x509 -in tls/api.pem -noout -ext subjectAltName | grep -F proofs.example"
+    local step
+    for step in new renew drop; do
+        check "bootstrap/compose: authority $step" compose_init "$bin" "" authority "$step"
+    done
+    check "bootstrap/compose: the new authority has signed the API's certificate" \
+        openssl verify -CAfile "$work/volumes/admin/ca.pem" "$work/volumes/gateway-2/tls/api.pem"
 }
 
 bootstrap() {

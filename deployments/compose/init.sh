@@ -8,11 +8,13 @@
 #   docker compose run --rm init unset WHO KEY...      removes keys or tables, so that their defaults hold
 #   docker compose run --rm init https HOST,...        turns the gateways' HTTPS on, with certificates for these hosts
 #   docker compose run --rm init renew PROCESS...      renews certificates, such as of gateway-1, worker-1 or admin
+#   docker compose run --rm init authority STEP        replaces the authority in three steps: new, renew, drop
 #   docker compose run --rm init refill PROCESS        fills the empty volume of a process that lost its data
 #   docker compose run --rm init first-key             replaces the administrator's first key on all nodes
 #
-# WHO is a list of roles or processes, such as coordinator,worker or gateway-2. Changes take effect when the processes
-# restart. With object-store.yaml, the first command also updates the coordinators' settings of the store.
+# WHO is a list of roles or processes, such as coordinator,worker or gateway-2. Processes take new certificates at once,
+# and other changes when they restart.
+# With object-store.yaml, the first command also updates the coordinators' settings of the store.
 set -eu
 
 dir=/cluster
@@ -92,6 +94,14 @@ refill() {
     hosts=
     [ "$role" != gateway ] || [ ! -e "$dir/hosts" ] || hosts=$(cat "$dir/hosts")
     certificate "$1" "$hosts"
+}
+
+# authority STEP: this container has no network, so `drop` cannot ask the coordinators who uses the old one.
+authority() {
+    [ "$1" != drop ] || set -- drop --force
+    aureole cluster authority "$@" --dir "$dir" > /dev/null
+    owned coordinator-1 coordinator-2 coordinator-3 gateway-1 gateway-2 worker-1 worker-2 worker admin
+    echo "done; before the next step, check that 'admin certificates' shows every process as connected"
 }
 
 # https HOST,...
@@ -219,9 +229,10 @@ if [ $# -gt 0 ]; then
         set | unset) settings "$verb" "$@" ;;
         https) https "${1:?name the hosts that clients use, such as localhost}" ;;
         renew) for process in "$@"; do certificate "$process"; done ;;
+        authority) authority "${1:?name the step: new, renew or drop}" ;;
         refill) refill "${1:?name the process to refill}" ;;
         first-key) first_key ;;
-        *) refuse "unknown command '$verb': use set, unset, https, renew, refill or first-key" ;;
+        *) refuse "unknown command '$verb': use set, unset, https, renew, authority, refill or first-key" ;;
     esac
     exit 0
 fi

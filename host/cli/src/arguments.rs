@@ -23,7 +23,7 @@ mod webhook;
 
 pub(crate) use admin::{Admin, Key, KeyRole, Limit, QuotaChanges, Quotas, Tenant};
 pub(crate) use cluster::{
-    Cluster, CoordinatorAccess, JoinToken, Revocable, Role, Serve, duration,
+    AuthorityStep, Cluster, CoordinatorAccess, JoinToken, Revocable, Role, Serve, duration,
 };
 pub(crate) use plugin::Plugin;
 pub(crate) use receipts::{Receipts, VerifyingKey, Worker};

@@ -5,6 +5,7 @@
     reason = "a missing field of a document is null, which fails the comparison"
 )]
 
+mod authority;
 mod https;
 mod kit;
 mod renewal;

@@ -123,6 +123,12 @@ pub(crate) enum Cluster {
         #[command(flatten)]
         access: CoordinatorAccess,
     },
+    /// Replace a stolen or old certificate authority while the cluster works
+    ///
+    /// Run `new`, `renew` and `drop` in this order. Each changes the folders below DIR. Bring them to their machines
+    /// before the next step; the processes take them without a restart.
+    #[command(subcommand)]
+    Authority(AuthorityStep),
     /// Remove unused data from the disks of all coordinators
     Gc {
         /// Show what would be removed, and remove nothing
@@ -186,6 +192,39 @@ pub(crate) enum Cluster {
         id: u64,
         #[command(flatten)]
         access: CoordinatorAccess,
+    },
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum AuthorityStep {
+    /// Make a new authority, and let every folder trust both. Earlier join tokens stop working
+    New {
+        /// Folder of `cluster init`
+        #[arg(long, value_name = "DIR")]
+        dir: PathBuf,
+    },
+    /// Give every folder a new key and a certificate of the new authority
+    Renew {
+        /// Folder of `cluster init`
+        #[arg(long, value_name = "DIR")]
+        dir: PathBuf,
+    },
+    /// Let every folder trust only the new authority
+    Drop {
+        /// Folder of `cluster init`
+        #[arg(long, value_name = "DIR")]
+        dir: PathBuf,
+        /// Internal addresses of coordinators. They are asked first whether a process still uses the old authority
+        #[arg(
+            long,
+            value_name = "HOST:PORT,...",
+            env = "AUREOLE_COORDINATOR",
+            required_unless_present = "force"
+        )]
+        coordinator: Option<String>,
+        /// Do not ask the coordinators. Processes that still use the old authority are shut out
+        #[arg(long)]
+        force: bool,
     },
 }
 

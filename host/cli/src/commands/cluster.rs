@@ -1,6 +1,7 @@
 //! `aureole cluster`: creating a cluster, certificates, tokens, status, members, and removing
 //! unused data.
 
+mod authority;
 mod revoke;
 
 use std::path::Path;
@@ -64,6 +65,7 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
             let target = revoke::target(target, unseen)?;
             return revoke::run(context, &operator(&access).await?, target).await;
         }
+        Cluster::Authority(step) => return authority::run(context, step).await,
         Cluster::Gc { dry_run, access } => {
             let collection = operator(&access).await?.collect(dry_run).await?;
             return print::result(context.output, &collection, collected);

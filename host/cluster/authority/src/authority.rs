@@ -79,6 +79,15 @@ pub enum AuthorityError {
         "another authority signed the certificate; make a new one with `aureole cluster certificate`"
     )]
     OtherIssuer,
+    /// The authority is not being replaced.
+    #[error("there is no new authority yet: begin with `aureole cluster authority new`")]
+    NoSuccessor,
+    /// A folder still depends on the old authority.
+    #[error("{} still has a certificate of the old authority: run `aureole cluster authority renew` first", folder.display())]
+    NotRenewed {
+        /// The folder.
+        folder: PathBuf,
+    },
     /// A process's identity cannot be used.
     #[error(transparent)]
     Identity(#[from] IdentityError),

@@ -32,6 +32,7 @@ mod reload;
 mod request;
 mod role;
 mod sightings;
+mod succession;
 mod token;
 mod transport;
 
@@ -49,6 +50,7 @@ pub use pem::{PemError, read_certificates};
 pub use reload::Reloader;
 pub use role::{Name, Role};
 pub use sightings::{Sighting, Sightings};
+pub use succession::Succession;
 pub use token::{TOKEN_TTL_MAX, Token, TokenError};
 pub use transport::{Transport, TransportError};
 
