@@ -203,7 +203,7 @@ pub(crate) enum AuthorityStep {
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
     },
-    /// Give every folder a new key and a certificate of the new authority
+    /// Give every folder a new key and a certificate of the new authority, also that of a revoked process
     Renew {
         /// Folder of `cluster init`
         #[arg(long, value_name = "DIR")]

@@ -23,8 +23,11 @@ use anyhow::{Context as _, bail};
 /// A longer file probably has two jobs; generated code is exempt.
 const FILE_LINES_MAX: usize = 600;
 
-/// The one file with a test that runs only on request: its upgrade needs a build of the released program.
-const RUN_ON_REQUEST: &str = "tests/tests/cluster/restarts.rs";
+/// The files with tests that run only on request: their upgrades need a build of the released program.
+const RUN_ON_REQUEST: [&str; 2] = [
+    "tests/tests/cluster/restarts.rs",
+    "tests/tests/identity/revocation.rs",
+];
 
 /// The only names at the top level, beside dotfiles and licences.
 const TOP_LEVEL: [&str; 13] = [
@@ -293,7 +296,7 @@ fn source_file(file: &str, text: &str) -> Vec<String> {
         concat!("todo", "!("),
         concat!("#[ig", "nore"),
     ] {
-        if text.contains(mark) && !(file == RUN_ON_REQUEST && mark.starts_with('#')) {
+        if text.contains(mark) && !(RUN_ON_REQUEST.contains(&file) && mark.starts_with('#')) {
             breaches.push(format!("{file}: contains `{mark}`"));
         }
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, bail};
 use aureole_node::tls::{Identity, Name, Role, Token, read_certificates};
-use aureole_node::{CertificateReport, CertificatesReport, Operator, RevokeTarget};
+use aureole_node::{CertificatesReport, Operator, RevokeTarget};
 
 use crate::arguments::Revocable;
 use crate::commands::Context;
@@ -90,7 +90,7 @@ pub(super) async fn run(
             );
         }
         show(report);
-        advise(&report.certificates);
+        advise(report);
     })
 }
 
@@ -129,8 +129,16 @@ fn show(report: &CertificatesReport) {
     }
 }
 
-/// Says what the holders could see.
-fn advise(revoked: &[CertificateReport]) {
+/// Says what the holders could see, and how they could return.
+fn advise(report: &CertificatesReport) {
+    let revoked = &report.certificates;
+    for token in BTreeSet::from_iter(revoked.iter().filter_map(|it| it.token.as_ref())) {
+        if !report.revoked.contains(&format!("{TOKEN}{token}")) {
+            print::line(format_args!(
+                "until it expires, the holder's join token gives new certificates: aureole cluster revoke --token {token}"
+            ));
+        }
+    }
     let workers = BTreeSet::from_iter(revoked.iter().flat_map(|it| it.workers.clone()));
     if !workers.is_empty() {
         print::line(
@@ -152,8 +160,8 @@ fn advise(revoked: &[CertificateReport]) {
     }
     if has(Role::Coordinator) {
         print::line(
-            "workers and gateways still accept a revoked coordinator: if it was stolen, replace the authority too, \
-             see `aureole cluster authority --help`",
+            "give that coordinator a new certificate, or remove it. Workers and gateways still accept a revoked \
+             coordinator: if it was stolen, replace the authority too, see `aureole cluster authority --help`",
         );
     }
 }

@@ -58,12 +58,16 @@ impl CertificatesService {
         })
     }
 
+    fn credentials(&self) -> Result<&Credentials, Status> {
+        let why = "this cluster has no certificates: tls.enabled is false";
+        self.credentials
+            .as_deref()
+            .ok_or_else(|| Status::failed_precondition(why))
+    }
+
     /// This member's own certificate, and those on its connections.
     fn seen_here(&self) -> Result<Vec<CertificateUse>, Status> {
-        let no_tls = || {
-            Status::failed_precondition("this cluster has no certificates: tls.enabled is false")
-        };
-        let credentials = self.credentials.as_ref().ok_or_else(no_tls)?;
+        let credentials = self.credentials()?;
         let (own, sightings) = (credentials.identity(), credentials.sightings().all());
         Ok(self.coordinator.read(|state| {
             let own = CertificateUse {
@@ -107,6 +111,10 @@ impl CertificatesService {
                 .map(|it| it.to_string())
                 .collect()
         });
+        // The certificates of a dropped authority are of no use to their holders.
+        let own = self.credentials()?.identity();
+        let trusted = Vec::from_iter(own.authorities().iter().map(|it| it.id().to_string()));
+        all.retain(|it| it.connected || trusted.contains(&it.authority));
         Ok(CertificateList {
             certificates: merged(all),
             silent_members,
@@ -180,12 +188,8 @@ impl certificates_server::Certificates for CertificatesService {
         let permitted = self.coordinator.permits(REVOCATION_LEVEL);
         permitted.map_err(|why| Status::failed_precondition(why.to_string()))?;
         let list = self.seen_anywhere().await?;
-        let cluster = self
-            .credentials
-            .as_ref()
-            .map(|it| it.identity().name().cluster.clone());
         if let Ok(name) = request.name.parse::<Name>()
-            && Some(&name.cluster) != cluster.as_ref()
+            && name.cluster != self.credentials()?.identity().name().cluster
         {
             let why = format!(
                 "the certificate belongs to another cluster, {}",
