@@ -432,6 +432,11 @@ fn reason(status: &Status) -> String {
     if let Some(known) = explain(status) {
         return known;
     }
+    // A server that lacks a whole service sends no message.
+    if status.code() == Code::Unimplemented && status.message().is_empty() {
+        return "it runs an earlier release, which lacks this command: upgrade every coordinator"
+            .to_owned();
+    }
     let mut cause: &dyn Error = status;
     while let Some(below) = cause.source() {
         cause = below;
