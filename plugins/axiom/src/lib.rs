@@ -29,6 +29,8 @@ mod field;
 mod foreign;
 #[cfg(not(feature = "pse"))]
 mod leaked;
+#[cfg(not(feature = "pse"))]
+mod names;
 #[cfg(feature = "pse")]
 mod pse;
 mod randomness;
@@ -50,6 +52,8 @@ use halo2_axiom::plonk::{Circuit, Column, ConstraintSystem, Fixed, FloorPlanner 
 pub use self::{Axiom as Pse, from_axiom as from_pse, to_axiom as to_pse};
 use field::{AxiomFr, Fr};
 pub use field::{from_axiom, to_axiom};
+#[cfg(not(feature = "pse"))]
+pub use names::name_cell;
 #[cfg(feature = "pse")]
 #[allow(
     unused_imports,

@@ -36,6 +36,9 @@ macro_rules! export {
             $crate::guest::v0_5::bindings::export!(
                 Component with_types_in $crate::guest::v0_5::bindings
             );
+            $crate::guest::v0_6::bindings::export!(
+                Component with_types_in $crate::guest::v0_6::bindings
+            );
         };
     };
     ($plugin:ty) => {
@@ -46,6 +49,9 @@ macro_rules! export {
     $crate::guest::bindings::export!(Component with_types_in $crate::guest::bindings);
             $crate::guest::v0_5::bindings::export!(
                 Component with_types_in $crate::guest::v0_5::bindings
+            );
+            $crate::guest::v0_6::bindings::export!(
+                Component with_types_in $crate::guest::v0_6::bindings
             );
         };
     };

@@ -16,6 +16,7 @@ mod convert;
 pub mod v0_2;
 mod v0_3;
 pub mod v0_5;
+pub mod v0_6;
 
 /// What `wit-bindgen` makes of the contract.
 #[allow(

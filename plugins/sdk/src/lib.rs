@@ -33,7 +33,10 @@ pub mod guest;
 #[doc(hidden)]
 pub mod heap;
 mod json;
+mod layouts;
 pub mod lean_imt;
+#[doc(hidden)]
+pub mod marks;
 pub mod native;
 mod over;
 pub mod phases;

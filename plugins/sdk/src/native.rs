@@ -8,7 +8,8 @@ use halo2_proofs::dev::MockProver;
 use halo2_proofs::plonk::ConstraintSystem;
 
 use crate::{
-    AnyPlugin, Description, Plugin, Problem, describe, json, record, selectors, stage, wrapper,
+    AnyPlugin, Description, K, Plugin, Problem, describe, json, layouts, marks, record, selectors,
+    stage, wrapper,
 };
 
 /// Copies above which a circuit is recorded only once: a second time would take many seconds, in memory that the
@@ -209,10 +210,15 @@ pub fn cell_names<P: AnyPlugin>(
     params_json: &str,
     cells: &[(u32, u32)],
 ) -> Result<Vec<String>, Error> {
-    let names = record::advice_names(&P::Plugin::shape(&params::<P>(params_json)?), cells)?;
-    Ok(names
-        .into_iter()
-        .map(|name| name.unwrap_or_default().cell)
+    let params = params::<P>(params_json)?;
+    let collecting = marks::Collecting::start();
+    // The circuit must outlive the marks, which ask it for their places.
+    let circuit = P::Plugin::shape(&params);
+    let names = record::advice_names(&circuit, cells)?;
+    let marks = collecting.finish();
+    let named = names.into_iter().zip(cells);
+    Ok(named
+        .map(|(name, cell)| marks.name(*cell, name.unwrap_or_default().cell))
         .collect())
 }
 
@@ -244,13 +250,34 @@ pub(crate) fn witness_in_pieces<P: AnyPlugin>(
     Ok(witness)
 }
 
-/// Runs `MockProver` on the author's own circuit.
+/// The first difference between the layouts of [`Plugin::shape`] and of [`Plugin::assign`] for this input, in words.
+/// A key has only the constraints of the first.
+///
+/// # Errors
+/// When the parameters or the input are no good, or a circuit cannot be laid out.
+pub fn layout_difference<P: AnyPlugin>(
+    params_json: &str,
+    input_json: &str,
+) -> Result<Option<String>, Error> {
+    let params = params::<P>(params_json)?;
+    let shape = record::circuit_over(&P::Plugin::shape(&params), K::Auto, Vec::new())?;
+    let assigned = assign::<P>(params_json, input_json)?;
+    let instance = assigned.instance(shape.constraint_system.instance_columns)?;
+    let assigned = record::laid_out(&assigned.circuit, K::Auto, Vec::new(), Some(&instance))?;
+    Ok(layouts::difference(&shape, &assigned))
+}
+
+/// Runs `MockProver` on the author's own circuit, after [`layout_difference`] has shown that it is the key's circuit.
 ///
 /// # Errors
 /// What failed, one line each.
 pub fn mock<P: AnyPlugin>(params_json: &str, input_json: &str) -> Result<(), Vec<String>> {
     let lines = |error: &dyn std::fmt::Display| vec![error.to_string()];
     let recorded = circuit::<P>(params_json).map_err(|error| lines(&error))?;
+    // `MockProver` says more about a circuit that cannot be laid out.
+    if let Ok(Some(difference)) = layout_difference::<P>(params_json, input_json) {
+        return Err(vec![difference]);
+    }
     let assigned = assign::<P>(params_json, input_json).map_err(|error| lines(&error))?;
     let instance = assigned
         .instance(recorded.constraint_system.instance_columns)

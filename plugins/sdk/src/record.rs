@@ -19,6 +19,7 @@ mod assignment;
 mod columns;
 mod debug;
 mod handles;
+mod laying;
 mod layout;
 mod naming;
 mod tokens;
@@ -28,6 +29,7 @@ use annotations::Annotations;
 use assignment::Listening;
 pub use debug::ParseError;
 use handles::Handles;
+use laying::Laying;
 use layout::Layout;
 pub(crate) use naming::{advice_name, advice_names};
 #[doc(hidden)]
@@ -136,6 +138,16 @@ pub fn circuit_over<F: CircuitField, C: Circuit<F>>(
     k: K,
     public_inputs: Vec<ir::PublicInput>,
 ) -> Result<ir::Circuit, RecordError> {
+    laid_out(circuit, k, public_inputs, None)
+}
+
+/// As [`circuit_over`]. With instance columns the circuit also computes its witness, as under `MockProver`.
+pub(crate) fn laid_out<F: CircuitField, C: Circuit<F>>(
+    circuit: &C,
+    k: K,
+    public_inputs: Vec<ir::PublicInput>,
+    instance: Option<&[Vec<F>]>,
+) -> Result<ir::Circuit, RecordError> {
     let mut cs = ConstraintSystem::default();
     let ((config, declared), foreign) =
         wrapper::declared_by(|| phases::declared_by(|| configure(circuit, &mut cs)));
@@ -149,15 +161,19 @@ pub fn circuit_over<F: CircuitField, C: Circuit<F>>(
         None => debug::parse(&cs)?,
     };
     let handles = Handles::new(&constraint_system);
-    let mut recorder = Layout::new(&handles);
+    let mut recorder = Laying {
+        layout: Layout::new(&handles),
+        handles: &handles,
+        instance,
+    };
     C::FloorPlanner::synthesize(
         &mut Listening(&mut recorder),
         circuit,
         config,
         handles.constants(),
     )
-    .map_err(|error| explain_layout(&recorder, error))?;
-    let (layout, rows_used) = recorder.finish();
+    .map_err(|error| explain_layout(&recorder.layout, error))?;
+    let (layout, rows_used) = recorder.layout.finish();
 
     let mut recorded = ir::Circuit {
         backend: F::BACKEND,

@@ -41,6 +41,9 @@ pub(crate) enum Request {
     Annotate { component: Key },
     /// Sandbox child: the names of advice cells, as JSON. Blobs: parameters. Reply: [`Reply::Made`].
     CellNames { component: Key, cells: Cells },
+    /// Sandbox child: how the layouts of key and witness differ, or no text. Blobs: parameters, input. Reply:
+    /// [`Reply::Made`].
+    LayoutDifference { component: Key },
     /// Sandbox process: returns the named regions of a circuit. Blobs: parameters. Reply:
     /// [`Reply::Made`].
     Regions { component: Key },

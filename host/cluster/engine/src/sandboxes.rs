@@ -275,6 +275,24 @@ impl Sandboxes {
             .await
     }
 
+    /// How the key's circuit differs from the one that computes this input's witness. The text is empty if it does not.
+    ///
+    /// # Errors
+    /// [`Error::Refused`], and the errors of a child process.
+    pub async fn layout_difference(
+        &self,
+        component: &Digest,
+        params: &[u8],
+        input: &Secret,
+    ) -> Result<Timed<Vec<u8>>, Error> {
+        let request = Request::LayoutDifference {
+            component: Key(*component.as_bytes()),
+        };
+        let blobs = [params, input.expose()];
+        self.make(component, &request, &blobs, "comparing the layouts")
+            .await
+    }
+
     /// The encoded witness for an input, not checked yet.
     ///
     /// # Errors

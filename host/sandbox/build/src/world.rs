@@ -41,12 +41,19 @@ const VERSIONS: [Version; 4] = [
     },
 ];
 
-/// The version that a plugin may implement beside any other.
-const NAMES: Version = Version {
-    contract: include_str!("../../../../wit/0.5.0/circuit.wit"),
-    world: "named-cells",
-    exports: "aureole:circuit/names@0.5.",
-};
+/// The versions that a plugin may implement beside any other.
+const ADDITIONS: [Version; 2] = [
+    Version {
+        contract: include_str!("../../../../wit/0.5.0/circuit.wit"),
+        world: "named-cells",
+        exports: "aureole:circuit/names@0.5.",
+    },
+    Version {
+        contract: include_str!("../../../../wit/0.6.0/circuit.wit"),
+        world: "compared-layouts",
+        exports: "aureole:circuit/layouts@0.6.",
+    },
+];
 
 /// Appends the section that names a module's world, if it is missing.
 pub(crate) fn name_world(module: &mut Vec<u8>) -> Result<(), Cause> {
@@ -62,10 +69,12 @@ pub(crate) fn name_world(module: &mut Vec<u8>) -> Result<(), Cause> {
     }
     let world = resolve.select_world(package.as_slice(), Some(VERSIONS[version].world))?;
     embed_component_metadata(module, &resolve, world, StringEncoding::UTF8)?;
-    if newest(module, &[NAMES])?.is_some() {
-        let package = resolve.push_str("circuit.wit", NAMES.contract)?;
-        let world = resolve.select_world(&[package], Some(NAMES.world))?;
-        embed_component_metadata(module, &resolve, world, StringEncoding::UTF8)?;
+    for addition in &ADDITIONS {
+        if newest(module, std::slice::from_ref(addition))?.is_some() {
+            let package = resolve.push_str("circuit.wit", addition.contract)?;
+            let world = resolve.select_world(&[package], Some(addition.world))?;
+            embed_component_metadata(module, &resolve, world, StringEncoding::UTF8)?;
+        }
     }
     Ok(())
 }

@@ -6,6 +6,7 @@ mod contract;
 mod encoded;
 mod handover;
 mod host;
+mod layouts;
 mod names;
 mod pieces;
 mod prefault;

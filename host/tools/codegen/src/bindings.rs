@@ -25,7 +25,7 @@ struct World {
     shared: &'static [&'static str],
 }
 
-const WORLDS: [World; 3] = [
+const WORLDS: [World; 4] = [
     World {
         name: "aureole:circuit/circuit-plugin@0.1.0",
         packages: &["wit"],
@@ -42,6 +42,12 @@ const WORLDS: [World; 3] = [
         name: "aureole:circuit/named-cells@0.5.0",
         packages: &["wit/0.5.0"],
         module: "aureole_sdk::guest::v0_5::bindings",
+        shared: &["types"],
+    },
+    World {
+        name: "aureole:circuit/compared-layouts@0.6.0",
+        packages: &["wit/0.6.0"],
+        module: "aureole_sdk::guest::v0_6::bindings",
         shared: &["types"],
     },
 ];

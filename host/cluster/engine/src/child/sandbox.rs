@@ -153,6 +153,7 @@ impl Plugins {
                 Ok(made(&call, call.value.encode(), Privacy::Public))
             }
             Request::CellNames { component, cells } => self.cell_names(*component, cells, blobs),
+            Request::LayoutDifference { component } => self.layout_difference(*component, blobs),
             Request::Regions { component } => {
                 let [params] = take(blobs)?;
                 let plugin = self.plugin(*component)?;
@@ -226,6 +227,16 @@ impl Plugins {
         let call = call.map_err(|error| failure(&error))?;
         let names = serde_json::to_vec(&call.value).unwrap_or_default();
         Ok(made(&call, names, Privacy::Public))
+    }
+
+    fn layout_difference(&mut self, component: Key, blobs: Blobs) -> Result<(Reply, Blobs), Reply> {
+        let [params, input] = take(blobs)?;
+        let plugin = self.plugin(component)?;
+        let call = plugin.layout_difference(text(&params, "params")?, text(&input, "input")?);
+        wipe(vec![input]);
+        let call = call.map_err(|error| self.private_failure(error))?;
+        let difference = call.value.clone().unwrap_or_default();
+        Ok(made(&call, difference.into_bytes(), Privacy::Private))
     }
 
     fn second_phase(
