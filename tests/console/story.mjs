@@ -157,8 +157,8 @@ try {
     const box = (name) => page.getByRole("textbox", { name, exact: true });
     await button("Fill with an example").click();
     for (const [name, value] of [["lo", "18"], ["hi", "99"], ["value", "17"]]) await box(name).fill(value);
-    for (const [name, label] of [["value", "private"], ["lo", "public"]])
-      assert.equal(await page.locator(".field", { has: box(name) }).locator(".badge").textContent(), label);
+    for (const [name, label] of [["value", []], ["lo", ["public"]]])
+      assert.deepEqual(await page.locator(".field", { has: box(name) }).locator(".badge").allTextContents(), label);
     const blinding = await box("blinding").inputValue();
     assert.match(blinding, /^0x[0-9a-f]{64}$/);
     await button("Prove").click();

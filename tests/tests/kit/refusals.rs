@@ -109,6 +109,12 @@ fn an_author_is_told_the_cure_for_each_usual_mistake() -> anyhow::Result<()> {
         ),
         (
             "circuit",
+            "Constraints::with_selector(on, [(\"running * factor = below\", here * factor - below)])",
+            "vec![on * here * factor - below]",
+            "with parentheses",
+        ),
+        (
+            "circuit",
             "let step = meta.selector();",
             &format!("let step = meta.selector(); {squared}"),
             "complex_selector",

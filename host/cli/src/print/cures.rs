@@ -48,10 +48,16 @@ const CURES: &[(&str, &str, &str)] = &[
         "",
         "Correct what the detail names. `native::mock` repeats the call under `cargo test`.",
     ),
+    ("plugin.trap", "simple selector in an addition", PARENTHESES),
+    (
+        "plugin.trap",
+        "simple selector in a subtraction",
+        PARENTHESES,
+    ),
     (
         "plugin.trap",
         "simple selector",
-        "Make the selector with `meta.complex_selector()`. A simple one cannot be in a lookup, a sum or a product of \
+        "Make the selector with `meta.complex_selector()`. A simple one cannot be in a lookup or a product of \
          selectors.",
     ),
     (
@@ -79,11 +85,14 @@ const CURES: &[(&str, &str, &str)] = &[
     (
         "input.schema",
         "",
-        "Correct the value that the path names, or the plugin's type `Input`.",
+        "Correct the input as the detail says, or the plugin's type `Input`.",
     ),
     ("witness.unsatisfied", "", BROKEN),
     ("witness.lookup", "", BROKEN),
 ];
+
+const PARENTHESES: &str = "The selector must multiply the whole constraint: write `on * (a * b - c)` with parentheses, \
+                           or use `Constraints::with_selector`. Only a sum of selectors needs `complex_selector`.";
 
 const BROKEN: &str = "If the input is right, compare the constraint with the cells that the circuit assigns. \
                       `aureole circuit check FILE.wasm --input FILE --reveal` shows their values.";

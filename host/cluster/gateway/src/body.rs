@@ -270,7 +270,8 @@ fn check_media_type(headers: &HeaderMap, accepted: &[&str]) -> Result<(), Proble
         let detail = "the body has a Content-Encoding; send it uncompressed";
         return Err(Problem::new(request::CONTENT_ENCODING, detail));
     }
-    let wanted = accepted.join(" or ");
+    // Each header must work when it is pasted.
+    let wanted = accepted.join("' or -H 'content-type: ");
     let refuse = |what: &str| {
         let detail = format!("{what}; this route takes -H 'content-type: {wanted}'");
         Err(Problem::new(request::CONTENT_TYPE, detail))

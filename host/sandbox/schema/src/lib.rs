@@ -95,7 +95,18 @@ impl Schema {
     fn in_words(&self, error: &ValidationError<'_>, value: Option<&Value>) -> Option<String> {
         let path = error.schema_path().as_str();
         let form = |form| words::form(&self.source, form);
+        let parent = self
+            .source
+            .pointer(path.rsplit_once('/').map_or("", |it| it.0));
+        let is_negative = value.is_some_and(words::is_negative);
         let expected = match error.kind() {
+            ValidationErrorKind::Required { .. }
+            | ValidationErrorKind::AdditionalProperties { .. } => {
+                return Some(format!("{}; {}", error.masked(), words::fields(parent?)?));
+            }
+            _ if is_negative && parent.is_some_and(|it| it["pattern"] == ELEMENT_PATTERN) => {
+                return Some(words::NEGATIVE.to_owned());
+            }
             ValidationErrorKind::Pattern { pattern } if pattern == ELEMENT_PATTERN => {
                 return Some(parse_element(value?.as_str()?).err()?.to_string());
             }
@@ -283,6 +294,33 @@ mod tests {
             json!({"pair": [1, "2"], "either": 3, "next": {"list": ["4"]}})
         );
         assert!(!super::elements::quote(&json!({"$ref": "#"}), &mut input));
+    }
+
+    #[test]
+    fn a_missing_or_unknown_field_is_answered_with_all_fields() {
+        let schema = json!({
+            "properties": {"hi": {}, "lo": {}, "salt": {}}, "required": ["hi", "lo"], "additionalProperties": false,
+        });
+        for document in [json!({}), json!({"input": {"hi": 1, "lo": 0}})] {
+            let refusal = refusal(&schema, &document);
+            assert!(
+                refusal.ends_with("; the fields are `hi`, `lo`, `salt` (optional)"),
+                "{refusal}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_negative_field_element_is_refused_for_its_sign() {
+        let schema = json!({
+            "items": {"$ref": "#/$defs/element"}, "$defs": {"element": {"type": "string", "pattern": ELEMENT_PATTERN}},
+        });
+        for document in [json!([-3]), json!(["-3"])] {
+            assert!(
+                refusal(&schema, &document).starts_with("/0: is negative"),
+                "{document}"
+            );
+        }
     }
 
     #[test]

@@ -3,6 +3,38 @@
 use aureole_ir::ELEMENT_PATTERN;
 use serde_json::Value;
 
+/// The refusal of a negative number where a field element must stand.
+pub(super) const NEGATIVE: &str = "is negative, and a field element has no sign: for -n, write the field's modulus minus n, in quotes";
+
+/// The most fields that a message names, so that it stays a few lines long.
+const FIELDS_MAX: usize = 24;
+
+/// Whether a value is a negative number, with or without quotes.
+pub(super) fn is_negative(value: &Value) -> bool {
+    let digits = value.as_str().and_then(|it| it.strip_prefix('-'));
+    value.as_f64().is_some_and(|it| it < 0.0)
+        || digits.is_some_and(|it| it.starts_with(|it: char| it.is_ascii_digit()))
+}
+
+/// Lists the fields of an object's schema.
+pub(super) fn fields(form: &Value) -> Option<String> {
+    let fields = form["properties"].as_object().filter(|it| !it.is_empty())?;
+    let required = form["required"].as_array().map_or(&[][..], Vec::as_slice);
+    let named =
+        fields
+            .keys()
+            .take(FIELDS_MAX)
+            .map(|name| match required.iter().any(|it| it == name) {
+                true => format!("`{name}`"),
+                false => format!("`{name}` (optional)"),
+            });
+    let more = (fields.len() > FIELDS_MAX).then(|| "...".to_owned());
+    Some(format!(
+        "the fields are {}",
+        Vec::from_iter(named.chain(more)).join(", ")
+    ))
+}
+
 /// Describes one schema. `root` is the document that its `$ref` points into.
 pub(super) fn form(root: &Value, form: &Value) -> String {
     let reference = form["$ref"].as_str().and_then(|at| at.strip_prefix('#'));

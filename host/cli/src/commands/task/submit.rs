@@ -151,6 +151,10 @@ fn show(
 
 /// Reads the lines; nothing is sent of a file in which one is no task.
 fn read(text: &str) -> anyhow::Result<Vec<Line>> {
+    anyhow::ensure!(
+        !text.trim_start().starts_with('['),
+        "the file is a JSON list, and a batch has one task on each line: `jq -c '.[]' FILE` converts it"
+    );
     let lines = text.lines().enumerate();
     let lines = lines.filter(|(_, line)| !line.trim().is_empty());
     let parsed = lines.map(|(index, line)| {
@@ -219,6 +223,14 @@ mod tests {
         let input = "x".repeat(BATCH_BYTES_MAX * 2);
         let alone = format!("{{\"input\":\"{input}\"}}\n{{\"input\":1}}");
         assert_eq!(split(read(&alone).unwrap_or_default()).len(), 2);
+    }
+
+    #[test]
+    fn a_list_in_place_of_lines_is_named() {
+        let refused = read("[\n{\"input\":1}\n]")
+            .err()
+            .map(|error| error.to_string());
+        assert!(refused.is_some_and(|said| said.contains("is a JSON list")));
     }
 
     #[test]

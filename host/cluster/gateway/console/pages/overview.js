@@ -101,7 +101,9 @@ const byCode = (tasks, caption, nothing) => {
 
 const failures = (recent) => {
   const refused = recent.ended().filter(isRefused);
-  return [byCode(recent.ended().filter(isFailure), "Failures of the last hour by code", "No failures in the last hour."),
+  return [byCode(recent.ended().filter(isFailure), "Failures of the last hour by code", refused.length > 0
+    ? "The cluster did not fail in the last hour. The tasks below failed for their input or plugin."
+    : "No failures in the last hour."),
     refused.length > 0 && [h("h3", {}, "Refused inputs and plugins"), byCode(refused, "Refusals of the last hour by code")]];
 };
 

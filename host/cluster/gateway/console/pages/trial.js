@@ -19,12 +19,8 @@ const report = (found) => found.satisfied
     found.code && h("p", {}, h("code", {}, found.code)), failures(found.failures ?? []),
     found.more > 0 && h("p", { class: "quiet" }, `And ${found.more} more.`)];
 
-// Only names link a field to a public input. So `leaf_index` gets no label if `index` is public.
-const privacy = (revealed) => (name) => {
-  if (revealed.includes(name)) return "public";
-  const related = (each) => name.startsWith(each.slice(0, 3)) || name.includes(each) || each.includes(name);
-  return revealed.some(related) ? undefined : "private";
-};
+// Only names link a field to a public input. No field is called private: a circuit may publish it under another name.
+const privacy = (revealed) => (name) => revealed.includes(name) ? "public" : undefined;
 
 // The fields with their values. They outlive the page, in memory only, so a refusal loses nothing.
 const draftOf = (circuit, plugin) =>

@@ -84,7 +84,7 @@ async fn an_upload_without_its_media_type_is_told_which_header_to_send() {
     assert_eq!(reply.code(), "request.content_type");
     let detail = reply.problem()["detail"].to_string();
     assert!(
-        detail.contains("-H 'content-type: application/wasm"),
+        detail.contains("-H 'content-type: application/wasm' or -H '"),
         "{detail}"
     );
     let bytes = "content-type: application/octet-stream\r\n";
