@@ -22,6 +22,9 @@ use serde_json::Value;
 use crate::print;
 use crate::workbench::{Purpose, Workbench};
 
+/// The code of a plugin whose `shape` and `assign` lay out different circuits. Only this program checks that.
+const LAYOUTS_DIFFER: &str = "lint.layouts_differ";
+
 /// A component in its place, not looked at yet.
 #[derive(Debug)]
 pub(crate) struct Host {
@@ -217,6 +220,22 @@ impl Host {
         let sandboxes = self.sandboxes(made);
         let witness = sandboxes.witness(&self.component, &params, input);
         Ok(witness.await.map_err(refused)?.value)
+    }
+
+    /// Refuses a plugin whose key is made from another circuit than this input's witness.
+    pub(crate) async fn check_layouts(&self, made: &Recording, input: &Value) -> Answer<()> {
+        let (params, sandboxes) = (made.params.to_string().into_bytes(), self.sandboxes(made));
+        // The witness's own call explains an input that the plugin refuses.
+        match sandboxes
+            .layout_difference(&self.component, &params, &secret(input))
+            .await
+        {
+            Ok(it) if !it.value.is_empty() => Err(Problem::new(
+                LAYOUTS_DIFFER,
+                String::from_utf8_lossy(&it.value),
+            )),
+            _ => Ok(()),
+        }
     }
 
     /// Refuses a plugin that computes two different witnesses of one input.

@@ -15,6 +15,8 @@ pub struct Accepted {
     accepted: Vec<Entry>,
     /// By the circuit's parameters as JSON, and then by region.
     free_cells: BTreeMap<String, BTreeMap<String, u64>>,
+    /// The names of cells, by the JSON pointer of the part of the input that they hold.
+    inputs: BTreeMap<String, Vec<String>>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
@@ -25,6 +27,9 @@ struct Entry {
     #[serde(default)]
     gate: String,
     places: u64,
+    /// Whether the author had seen a forged proof when accepting the finding.
+    #[serde(default)]
+    forged: bool,
     reason: String,
 }
 
@@ -46,6 +51,32 @@ impl Accepted {
         keys.find(|it| it.parse::<Value>().is_ok_and(|it| it == *params))
     }
 
+    /// The names for [`Forge::input_cells`](crate::Forge::input_cells).
+    #[must_use]
+    pub fn input_cells(&self) -> Vec<(String, Vec<String>)> {
+        self.inputs.clone().into_iter().collect()
+    }
+
+    /// A warning for each entry that accepts more than a finished search of all examples has found. Such an entry would
+    /// hide the next mistake in its place.
+    #[must_use]
+    pub fn unused(&self, report: &Report) -> Vec<String> {
+        let warning = |entry: &Entry| {
+            let mut findings = report.findings.iter();
+            let found = findings.find(|it| it.key() == (&entry.rule, &entry.region, &entry.gate));
+            let found = found.map_or(0, |it| it.count);
+            (found < entry.places).then(|| {
+                format!(
+                    "{} accepts `{}` in '{}' at {} places, and the search found {found}, so it would hide a new \
+                     mistake there: `aureole plugin fuzz --save` corrects the entry",
+                    Self::FILE, entry.rule, entry.region, entry.places
+                )
+            })
+        };
+        let entries = self.accepted.iter().filter(|_| report.finished);
+        entries.filter_map(warning).collect()
+    }
+
     /// Marks the accepted findings, and adds one for each region that has more free cells than the file says.
     pub fn apply(&self, params: &Value, report: &mut Report) {
         for finding in &mut report.findings {
@@ -54,6 +85,12 @@ impl Accepted {
                 .iter()
                 .filter(|it| finding.key() == (&it.rule, &it.region, &it.gate));
             match entries.max_by_key(|it| it.places) {
+                // The author can change or remove such an example.
+                _ if finding.rule == "impossible" => {}
+                Some(entry) if finding.forgery.is_some() && !entry.forged => {
+                    finding.why +=
+                        &format!("; {} accepted it before a proof was forged", Self::FILE);
+                }
                 Some(entry) if finding.count <= entry.places => {
                     finding.accepted = Some(entry.reason.clone())
                 }
@@ -108,6 +145,12 @@ impl FromStr for Accepted {
             return Err(AcceptedError(format!(
                 "accepted finding {} has an empty `reason`: say why it is harmless",
                 at + 1
+            )));
+        }
+        let mut pointers = file.inputs.keys();
+        if let Some(key) = pointers.find(|it| !it.is_empty() && !it.starts_with('/')) {
+            return Err(AcceptedError(format!(
+                "the key {key:?} of `inputs` must be a JSON pointer into the input, such as \"/{key}\""
             )));
         }
         match file

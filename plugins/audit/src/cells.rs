@@ -1,5 +1,7 @@
 //! The value of every cell, and the classes of cells that copy constraints make equal.
 
+use std::collections::HashMap;
+
 use aureole_ir::{Circuit, Column, ColumnKind, FieldElement, Witness};
 use ff::{BatchInverter, PrimeField};
 
@@ -99,7 +101,12 @@ impl<F: Field> Cells<F> {
             .ok_or(Stop::Missing("a cell"))
     }
 
-    fn position(&self, (column, row): Cell) -> usize {
+    /// The number of positions.
+    pub(crate) fn len(&self) -> usize {
+        self.values.len()
+    }
+
+    pub(crate) fn position(&self, (column, row): Cell) -> usize {
         (self.kinds[column.kind as usize].0 + column.index as usize) * self.rows as usize
             + row as usize
     }
@@ -158,29 +165,46 @@ impl<F: Field> Cells<F> {
         witness: &Witness,
         effort: &Effort,
     ) -> Result<(), Stop> {
-        if witness.advice_rows.len() < circuit.constraint_system.advice_columns as usize {
-            return Err(Stop::Missing("a queried cell"));
-        }
-        let mut values = witness.advice_values.as_chunks().0.iter();
-        for (column, rows) in (0..).zip(&witness.advice_rows) {
-            effort.check(0)?;
-            for (row, value) in (0..*rows).zip(&mut values) {
-                *self.slot(ColumnKind::Advice, column, row)? = element(FieldElement(*value))?;
+        visit(circuit, witness, effort, |(column, row), value| {
+            *self.slot(column.kind, column.index, row)? = value;
+            Ok(())
+        })
+    }
+
+    /// The value of each class in another witness, from its earliest cell, and whether the copies agree with that.
+    pub(crate) fn read(
+        &self,
+        circuit: &Circuit,
+        witness: &Witness,
+        effort: &Effort,
+    ) -> Result<(Vec<F>, bool), Stop> {
+        let (mut values, mut copies) = (vec![F::ZERO; self.classes.len()], Vec::new());
+        let mut copies_hold = true;
+        visit(circuit, witness, effort, |cell, value| {
+            match self.class_of[self.find(cell)?] as usize {
+                CONSTANT => copies_hold &= value == self.at(cell),
+                class if self.classes[class].cell == cell => values[class] = value,
+                class => copies.push((class, value)),
             }
+            Ok(())
+        })?;
+        copies_hold &= copies.iter().all(|it| values[it.0] == it.1);
+        Ok((values, copies_hold))
+    }
+
+    /// The witness in which the classes have these values, with so many rows.
+    pub(crate) fn witness(&self, circuit: &Circuit, values: &[F], rows: u32) -> Witness {
+        let columns = circuit.constraint_system.advice_columns;
+        let bytes = |cell| match self.class_of(cell) {
+            CONSTANT => self.at(cell).to_repr(),
+            class => values[class].to_repr(),
+        };
+        Witness {
+            advice_rows: vec![rows; columns as usize],
+            advice_values: advice_cells(0..columns, rows).flat_map(bytes).collect(),
+            denominators: Vec::new(),
+            public_inputs: public_cells(circuit).flat_map(|it| bytes(it.0)).collect(),
         }
-        let inverses = witness.denominators.iter().map(|it| element(it.value));
-        let mut inverses: Vec<F> = inverses.collect::<Result<_, _>>()?;
-        // A zero stays zero, as in halo2's `Assigned`.
-        let mut scratch = inverses.clone();
-        BatchInverter::invert_with_external_scratch(&mut inverses, &mut scratch);
-        for (cell, inverse) in witness.denominators.iter().zip(inverses) {
-            *self.slot(ColumnKind::Advice, cell.column, cell.row)? *= inverse;
-        }
-        for ((cell, _), value) in public_cells(circuit).zip(witness.public_inputs.as_chunks().0) {
-            *self.slot(ColumnKind::Instance, cell.0.index, cell.1)? =
-                element(FieldElement(*value))?;
-        }
-        Ok(())
     }
 
     fn classify(
@@ -211,8 +235,10 @@ impl<F: Field> Cells<F> {
             sets.join(left, right);
         }
         let mut class_of_root = vec![None; self.values.len()];
+        let mut constant_of_root = HashMap::new();
         for position in fixed {
             self.constants += u64::from(class_of_root[sets.root(position)].replace(0).is_none());
+            constant_of_root.insert(sets.root(position), self.values[position]);
         }
         let class = |cell, region| Class {
             cell,
@@ -238,12 +264,46 @@ impl<F: Field> Cells<F> {
                 self.classes.len() as u32 - 1
             });
             self.class_of[position] = number;
+            // The solver reads the constants from a table without a witness.
+            if number as usize == CONSTANT {
+                self.values[position] = constant_of_root[&sets.root(position)];
+            }
             let class = &mut self.classes[number as usize];
             class.is_copied |= class.cell != cell;
             class.is_public |= cell.0.kind == ColumnKind::Instance;
         }
         Ok(())
     }
+}
+
+/// Calls `take` with each cell that a witness gives, and its value.
+fn visit<F: Field>(
+    circuit: &Circuit,
+    witness: &Witness,
+    effort: &Effort,
+    mut take: impl FnMut(Cell, F) -> Result<(), Stop>,
+) -> Result<(), Stop> {
+    if witness.advice_rows.len() < circuit.constraint_system.advice_columns as usize {
+        return Err(Stop::Missing("a queried cell"));
+    }
+    let inverses = witness.denominators.iter().map(|it| element(it.value));
+    let mut inverses: Vec<F> = inverses.collect::<Result<_, _>>()?;
+    // A zero stays zero, as in halo2's `Assigned`.
+    let mut scratch = inverses.clone();
+    BatchInverter::invert_with_external_scratch(&mut inverses, &mut scratch);
+    // The denominators are in the order of the cells.
+    let mut inverses = witness.denominators.iter().zip(inverses).peekable();
+    let mut values = witness.advice_values.as_chunks().0.iter();
+    for (column, rows) in (0..).zip(&witness.advice_rows) {
+        effort.check(0)?;
+        for (cell, value) in advice_cells([column], *rows).zip(&mut values) {
+            let value: F = element(FieldElement(*value))?;
+            let inverse = inverses.next_if(|it| (it.0.column, it.0.row) == (column, cell.1));
+            take(cell, inverse.map_or(value, |it| value * it.1))?;
+        }
+    }
+    let mut public = public_cells(circuit).zip(witness.public_inputs.as_chunks().0);
+    public.try_for_each(|((cell, _), value)| take(cell, element(FieldElement(*value))?))
 }
 
 /// The cells of the public inputs in the order of their values, each with its input's name.

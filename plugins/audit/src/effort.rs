@@ -42,6 +42,14 @@ impl Effort {
         (read(&self.done), read(&self.all))
     }
 
+    /// Half of the time that is left.
+    pub(crate) fn half(&self) -> Self {
+        let left = self
+            .until
+            .map(|it| it.saturating_duration_since(Instant::now()));
+        left.map_or_else(Self::unbounded, |left| Self::within(left / 2))
+    }
+
     pub(crate) fn begin(&self, values: usize) {
         self.all.store(values as u64, Ordering::Relaxed);
     }

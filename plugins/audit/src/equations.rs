@@ -1,7 +1,7 @@
 //! Every constraint and lookup on every row where it is on, with its derivatives at the witness.
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 
 use aureole_ir::ConstraintSystem;
@@ -59,6 +59,12 @@ pub(crate) struct Equations<F> {
     first_reader: Vec<usize>,
     /// The first row on which the witness breaks a gate, or else a lookup.
     pub(crate) broken: Option<(u32, Role)>,
+}
+
+/// One value for a tuple of values.
+pub(crate) fn fingerprint<F: Field>(values: impl Iterator<Item = F>) -> [u8; 32] {
+    let sum = values.reduce(|sum, value| sum * F::DELTA + value);
+    sum.unwrap_or(F::ZERO).to_repr()
 }
 
 // === impl Equations ===
@@ -203,11 +209,18 @@ impl<F: Field> Equations<F> {
         row: u32,
         changes: &[(usize, F)],
     ) -> [u8; 32] {
-        let values = programs.map(|it| self.programs[it].1.value(&self.cells, row, changes));
-        values
-            .reduce(|sum, value| sum * F::DELTA + value)
-            .unwrap_or(F::ZERO)
-            .to_repr()
+        fingerprint(programs.map(|it| self.programs[it].1.value(&self.cells, row, changes)))
+    }
+
+    /// The constraints that each selector switches on.
+    pub(crate) fn by_selector(&self) -> BTreeMap<u32, Vec<&(Role, Program<F>)>> {
+        let mut by_selector = BTreeMap::<u32, Vec<_>>::new();
+        for constraint in &self.programs {
+            if let (Role::Constraint(..), Some(selector)) = (constraint.0, constraint.1.selector) {
+                by_selector.entry(selector).or_default().push(constraint);
+            }
+        }
+        by_selector
     }
 
     /// The equation of a program on a row, if it depends on the witness there.

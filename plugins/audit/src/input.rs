@@ -1,5 +1,7 @@
 //! Reads the numbers of a plugin's input, without knowing its schema.
 
+use std::collections::BTreeMap;
+
 use aureole_ir::{FieldElement, parse_element};
 use serde_json::Value;
 
@@ -30,6 +32,26 @@ pub fn numbers_in(input: &Value) -> Vec<FieldElement> {
                 .collect()
         }
     }
+}
+
+/// Reads public inputs by name, each a field element or a list of them, as an example gives them.
+///
+/// # Errors
+/// Names the public input that is neither.
+pub fn public_inputs_in(given: &Value) -> Result<BTreeMap<String, Vec<FieldElement>>, String> {
+    let given = given
+        .as_object()
+        .ok_or("public inputs must be an object that has them by name")?;
+    let read = |(name, values): (&String, &Value)| {
+        let values = values
+            .as_array()
+            .map_or(std::slice::from_ref(values), Vec::as_slice);
+        let element = |it: &Value| parse_element(it.as_str().unwrap_or(&it.to_string()));
+        let values: Result<_, _> = values.iter().map(element).collect();
+        let values = values.map_err(|error| format!("the public input `{name}` {error}"))?;
+        Ok((name.clone(), values))
+    };
+    given.iter().map(read).collect()
 }
 
 fn readings(text: &str) -> Vec<FieldElement> {

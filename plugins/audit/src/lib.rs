@@ -1,7 +1,8 @@
 //! Looks for missing constraints in a circuit. It is a development dependency of a plugin.
 //!
 //! - `audit` does in a test what `aureole plugin fuzz` does, and needs the feature `findings`. [`Search`] does the
-//!   same for any recorded circuit.
+//!   same for any recorded circuit, and [`Forge`] adds counterexamples. `impossible` looks for any witness of a false
+//!   example.
 //! - [`tampered_cells`] changes every advice cell of a good witness in turn, and [`tampered_public_inputs`] every
 //!   public input. Each returns those whose change halo2's own `MockProver` does not detect.
 //! - [`freedom`] counts in how many independent directions witness and public inputs *together* can be moved without
@@ -11,8 +12,9 @@
 //!
 //! ```text
 //!   cells ──▶ equations ──┬──▶ probe ────────────────┬──▶ report ──▶ accepted
-//!                         └──▶ echelon ──┬──▶ rules ─┘
-//!                                        └──▶ freedom
+//!     │                   └──▶ echelon ──┬──▶ rules ─┤
+//!     │                                  └──▶ freedom│
+//!     └─────▶ solver ────────▶ forge ────────────────┘
 //! ```
 
 #[cfg(feature = "findings")]
@@ -21,6 +23,7 @@ mod cells;
 mod echelon;
 mod effort;
 mod equations;
+mod forge;
 #[cfg(feature = "sdk")]
 mod freedom;
 #[cfg(feature = "findings")]
@@ -33,6 +36,7 @@ mod program;
 mod report;
 mod rules;
 mod search;
+mod solver;
 #[cfg(feature = "sdk")]
 mod tamper;
 
@@ -40,12 +44,13 @@ mod tamper;
 pub use accepted::{Accepted, AcceptedError};
 pub use cells::Field;
 pub use effort::Effort;
+pub use forge::{Document, Example, Forge, Forgery, Judgement, Verdict, Witnesses};
 #[cfg(feature = "sdk")]
 pub use freedom::{Freedom, FreedomError, Unknown, freedom};
 #[cfg(feature = "findings")]
-pub use input::numbers_in;
+pub use input::{numbers_in, public_inputs_in};
 #[cfg(all(feature = "sdk", feature = "findings"))]
-pub use plugin::{Failure, audit, audit_examples};
+pub use plugin::{Failure, audit, audit_examples, impossible};
 pub use report::{Finding, FoundCell, Report};
 pub use search::{Search, SearchError};
 #[cfg(feature = "sdk")]

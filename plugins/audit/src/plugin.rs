@@ -1,10 +1,15 @@
 //! The search for missing constraints as one call, for a plugin's tests.
 
-use std::{fmt, fs, io};
+use std::marker::PhantomData;
+use std::{fmt, fs, io, panic};
 
+use aureole_ir::Witness;
 use aureole_sdk::{AnyPlugin, Plugin, native, phases};
 
-use crate::{Accepted, Effort, Report, Search, numbers_in};
+use crate::{
+    Accepted, Document, Effort, Example, Forge, Report, Search, Verdict, Witnesses, numbers_in,
+    public_inputs_in,
+};
 
 /// Why an audit failed. `Debug` gives the same text as `Display`, so `unwrap` prints readable findings.
 #[derive(thiserror::Error)]
@@ -22,23 +27,24 @@ pub enum Failure {
     NotRun(String),
 }
 
+/// The plugin `P` with these parameters, without the sandbox.
+struct Native<'a, P>(&'a str, PhantomData<P>);
+
 /// Looks for missing constraints around the witness of one input, as `aureole plugin fuzz` does. It reads `audit.toml`
 /// in the current folder, which under `cargo test` is the crate's.
 ///
 /// # Errors
-/// If there is a finding that the file does not accept, or if the input gives no valid witness.
+/// If there is a finding that the file does not accept, if the input gives no valid witness, or if `shape` and `assign`
+/// lay out different circuits.
 pub fn audit<P: AnyPlugin>(params_json: &str, input_json: &str) -> Result<Report, Failure> {
-    let accepted = match fs::read_to_string(Accepted::FILE) {
-        Ok(text) => text.parse::<Accepted>().map_err(not_run),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Accepted::default()),
-        Err(error) => Err(not_run(error)),
-    };
-    let accepted = accepted
-        .map_err(|error| Failure::NotRun(format!("could not read {}: {error}", Accepted::FILE)))?;
+    let accepted = accepted()?;
     let circuit = native::check::<P>(params_json).map_err(not_run)?;
     let annotations = native::annotate::<P>(params_json).map_err(not_run)?;
     let phase = || native::witness::<P>(params_json, input_json).map_err(not_run);
     let (mut witness, phases) = (phase()?, circuit.circuit().phases());
+    if let Ok(Some(difference)) = native::layout_difference::<P>(params_json, input_json) {
+        return Err(Failure::NotRun(difference));
+    }
     if phases.has_second() {
         let second = phases::second(&phases.early_placeholders(), phase)?;
         witness = circuit.join_phases(&witness, &second).map_err(not_run)?;
@@ -51,13 +57,114 @@ pub fn audit<P: AnyPlugin>(params_json: &str, input_json: &str) -> Result<Report
     let mut report = search
         .run::<P::Field>(&Effort::unbounded())
         .map_err(not_run)?;
-    accepted.apply(&params_json.parse().map_err(not_run)?, &mut report);
-    if report.passes() {
-        return Ok(report);
+    let examples = [example::<P>("the given input", input_json)?];
+    let forge = Forge::new(&circuit, &annotations, params_json, &examples);
+    finish::<P>(forge, &accepted, &mut report)?;
+    match report.passes() {
+        true => Ok(report),
+        false => Err(Failure::Findings(Box::new(report))),
     }
-    report
-        .set_names(native::cell_names::<P>(params_json, &report.advice_cells()).map_err(not_run)?);
-    Err(Failure::Findings(Box::new(report)))
+}
+
+/// Looks for any witness of an input that must have no proof, as `aureole plugin test` does for an example that expects
+/// `"impossible"`. `public_json` gives public inputs by name, or is `{}`.
+///
+/// If the plugin refuses the input, one of [`Plugin::EXAMPLES`] must fit these parameters and have the same fields.
+///
+/// # Errors
+/// Unless the example is refuted: [`Failure::Findings`] if it is forged, and [`Failure::NotRun`] if it is undecided.
+pub fn impossible<P: AnyPlugin>(
+    params_json: &str,
+    input_json: &str,
+    public_json: &str,
+) -> Result<(), Failure> {
+    let circuit = native::check::<P>(params_json).map_err(not_run)?;
+    let annotations = native::annotate::<P>(params_json).map_err(not_run)?;
+    let public = public_inputs_in(&public_json.parse().map_err(not_run)?);
+    let mut examples = vec![Example {
+        impossible: Some(public.map_err(Failure::NotRun)?),
+        ..example::<P>("the given input", input_json)?
+    }];
+    for good in P::Plugin::EXAMPLES {
+        examples.push(example::<P>("EXAMPLES", good)?);
+    }
+    let (forge, mut report) = (
+        Forge::new(&circuit, &annotations, params_json, &examples),
+        Report::default(),
+    );
+    finish::<P>(forge, &accepted()?, &mut report)?;
+    report.findings.retain(|it| it.rule == "impossible");
+    match report.judgements() {
+        [only] if only.verdict == Verdict::Refuted => Ok(()),
+        [only] if only.verdict == Verdict::Undecided => Err(Failure::NotRun(only.detail.clone())),
+        _ => Err(Failure::Findings(Box::new(report))),
+    }
+}
+
+fn example<P: AnyPlugin>(name: &str, input_json: &str) -> Result<Example, Failure> {
+    let schema = native::describe::<P>().map_err(not_run)?.input_schema;
+    let input = Document::new(
+        &input_json.parse().map_err(not_run)?,
+        &schema.parse().map_err(not_run)?,
+    );
+    Ok(Example {
+        is_private: !P::Plugin::EXAMPLES.contains(&input_json),
+        ..Example::new(name.to_owned(), input)
+    })
+}
+
+/// Adds the counterexamples, applies the file, and names the cells.
+fn finish<P: AnyPlugin>(
+    forge: Forge<'_>,
+    accepted: &Accepted,
+    report: &mut Report,
+) -> Result<(), Failure> {
+    let (params, input_cells) = (forge.params, &accepted.input_cells());
+    let mut plugin = Native::<P>(params, PhantomData);
+    Forge {
+        input_cells,
+        ..forge
+    }
+    .run::<P::Field>(&mut plugin, &|_| true, report);
+    accepted.apply(&params.parse().map_err(not_run)?, report);
+    if report.open().next().is_some() {
+        report.set_names(plugin.cell_names(&report.advice_cells()));
+    }
+    Ok(())
+}
+
+fn accepted() -> Result<Accepted, Failure> {
+    let accepted = match fs::read(Accepted::FILE) {
+        Ok(bytes) => text(bytes).and_then(|it| it.parse().map_err(not_run)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Accepted::default()),
+        Err(error) => Err(not_run(error)),
+    };
+    accepted.map_err(|error| Failure::NotRun(format!("could not read {}: {error}", Accepted::FILE)))
+}
+
+/// Decodes UTF-8, or UTF-16 with its byte order mark, as Windows' shell writes it.
+fn text(bytes: Vec<u8>) -> Result<String, Failure> {
+    let unit = match *bytes {
+        [0xff, 0xfe, ..] => u16::from_le_bytes,
+        [0xfe, 0xff, ..] => u16::from_be_bytes,
+        _ => return String::from_utf8(bytes).map_err(not_run),
+    };
+    let units = bytes.as_chunks().0.iter().skip(1).map(|it| unit(*it));
+    char::decode_utf16(units)
+        .collect::<Result<_, _>>()
+        .map_err(not_run)
+}
+
+impl<P: AnyPlugin> Witnesses for Native<'_, P> {
+    fn witness(&mut self, input: &str) -> Result<Option<Witness>, String> {
+        let params = self.0;
+        let witness = panic::catch_unwind(|| native::witness::<P>(params, input).ok());
+        Ok(witness.ok().flatten())
+    }
+
+    fn cell_names(&mut self, cells: &[(u32, u32)]) -> Vec<String> {
+        native::cell_names::<P>(self.0, cells).unwrap_or_default()
+    }
 }
 
 /// Runs [`audit`] on each of [`Plugin::EXAMPLES`], with the default parameters.

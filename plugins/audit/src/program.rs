@@ -24,7 +24,7 @@ pub(crate) struct Program<F> {
 }
 
 #[derive(Clone, Copy)]
-enum Step<F> {
+pub(crate) enum Step<F> {
     Constant(F),
     Selector(u32),
     Cell(Column, i32),
@@ -134,6 +134,10 @@ impl<F: Field> Program<F> {
             has_challenge: false,
             results,
         }
+    }
+
+    pub(crate) fn steps(&self) -> &[Step<F>] {
+        &self.steps
     }
 
     /// The columns that it reads, each with a rotation.

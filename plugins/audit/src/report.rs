@@ -6,6 +6,7 @@ use std::fmt;
 use aureole_ir::{Lint, unprintable};
 
 use crate::probe::Counts;
+use crate::{Forgery, Judgement, Verdict};
 
 /// The places that a finding's text shows. Its data has more.
 const PLACES_SHOWN: usize = 3;
@@ -30,6 +31,8 @@ pub struct Report {
     #[doc(hidden)]
     #[cfg_attr(feature = "findings", serde(flatten))]
     pub counts: Counts,
+    #[cfg_attr(feature = "findings", serde(rename = "impossible"))]
+    pub(crate) judgements: Vec<Judgement>,
 }
 
 /// One suspected mistake. Its rule, region and gate identify it, and stay the same when rows move.
@@ -37,9 +40,11 @@ pub struct Report {
 #[cfg_attr(feature = "findings", derive(serde::Serialize))]
 #[non_exhaustive]
 pub struct Finding {
-    /// `gate_off`, `apart`, `untied`, `small`, `unbound`, `free`, `together`, `unread`, `more_free_cells`, or a lint's code.
+    /// `gate_off`, `apart`, `untied`, `small`, `unbound`, `free`, `together`, `unread`, `second_result`, `refused_input`,
+    /// `impossible`, `more_free_cells`, or a lint's code.
     pub rule: &'static str,
     /// The region's name without its namespaces, and with `#` for each number. For a lint, the item that it is about.
+    /// For `refused_input`, the field of the input.
     pub region: String,
     /// The name of a gate of the first cell, with `#` for each number. It may be empty.
     pub gate: String,
@@ -59,6 +64,10 @@ pub struct Finding {
     pub change: Option<&'static str>,
     /// The author's reason to accept it.
     pub accepted: Option<String>,
+    pub(crate) forgery: Option<Forgery>,
+    pub(crate) example: Option<String>,
+    /// As JSON text.
+    pub(crate) params: Option<String>,
 }
 
 /// A cell of a finding.
@@ -117,7 +126,7 @@ impl Rule {
             Self::GateOff => (
                 "gate_off",
                 "fits a gate that is off",
-                "that gate would compute the value, and without it a prover can choose another",
+                "that gate would compute or check the value, and without it a prover can choose another",
                 "enable the gate's selector on that row",
             ),
             Self::Apart => (
@@ -136,13 +145,14 @@ impl Rule {
                 "small",
                 "holds a small number, but can move through the whole field",
                 "the input does not account for this number, and no constraint fixes it or limits its range",
-                "for a constant use `assign_advice_from_constant`, and for a bit or a limb add a range check",
+                "for a constant or the start of a sum use `assign_advice_from_constant`, or a gate on the first row; \
+                 for a bit or a limb add a range check",
             ),
             Self::Unbound => (
                 "unbound",
                 "is a public input that no constraint reads",
                 "a prover can make a proof for any value of it",
-                "bind it to the cell that computes it, with `constrain_instance`",
+                "enable the gate that should read it, or bind it to the cell that computes it, with `constrain_instance`",
             ),
             Self::Free => (
                 "free",
@@ -212,10 +222,45 @@ impl Report {
         self.findings.iter().filter(|it| it.accepted.is_none())
     }
 
-    /// Whether the search reached its end, and the author has accepted all its findings.
+    /// Whether the search reached its end, the author has accepted all its findings, and all impossible examples are
+    /// refuted.
     #[must_use]
     pub fn passes(&self) -> bool {
-        self.finished && self.open().next().is_none()
+        let are_refuted = self
+            .judgements
+            .iter()
+            .all(|it| it.verdict == Verdict::Refuted);
+        self.finished && self.open().next().is_none() && are_refuted
+    }
+
+    /// The verdicts on the examples that must be impossible.
+    #[must_use]
+    pub fn judgements(&self) -> &[Judgement] {
+        &self.judgements
+    }
+
+    /// Adds a finding of the solver. If a rule suspects the cell at which a second result begins, both have found one
+    /// mistake, and the rule's finding gets the forgery.
+    pub(crate) fn add_forged(&mut self, finding: Finding) {
+        let place = |it: &FoundCell| (it.kind, it.column, it.row);
+        let first = finding.places.iter().flatten().next().map(place);
+        let first = first.filter(|_| finding.rule == "second_result");
+        let is_same = |it: &&mut Finding| {
+            let has_cell = it
+                .places
+                .iter()
+                .flatten()
+                .any(|it| Some(place(it)) == first);
+            // A finding with many places lists only the first ones.
+            let may_have_it =
+                first.is_some() && it.region == finding.region && it.count > it.places.len() as u64;
+            it.key() == finding.key() || ((has_cell || may_have_it) && it.rule != "refused_input")
+        };
+        match self.findings.iter_mut().find(is_same) {
+            Some(known) if known.forgery.is_some() => {}
+            Some(known) => (known.forgery, known.example) = (finding.forgery, finding.example),
+            None => self.findings.push(finding),
+        }
     }
 
     /// The column and the row of the findings' advice cells, whose names a search does not know.
@@ -246,13 +291,16 @@ impl Report {
     /// Adds the report for another witness. Of two findings with one identity, the one with more places stays.
     pub fn merge(&mut self, other: Self) {
         self.finished &= other.finished;
+        self.judgements.extend(other.judgements);
+        // An open finding must not hide behind one that is accepted for other parameters.
+        let weight = |it: &Finding| (it.accepted.is_none(), it.count, it.forgery.is_some());
         for finding in other.findings {
             match self
                 .findings
                 .iter_mut()
                 .find(|it| it.key() == finding.key())
             {
-                Some(known) if known.count < finding.count => *known = finding,
+                Some(known) if weight(known) < weight(&finding) => *known = finding,
                 Some(_) => {}
                 None => self.findings.push(finding),
             }
@@ -278,6 +326,23 @@ impl Finding {
     #[must_use]
     pub fn key(&self) -> (&str, &str, &str) {
         (self.rule, &self.region, &self.gate)
+    }
+
+    /// The counterexample, if the solver found one.
+    #[must_use]
+    pub fn forgery(&self) -> Option<&Forgery> {
+        self.forgery.as_ref()
+    }
+
+    /// The parameters of its circuit as JSON, if they are known.
+    #[must_use]
+    pub fn params(&self) -> Option<&str> {
+        self.params.as_deref()
+    }
+
+    /// Records the example that showed it, and the parameters as JSON.
+    pub fn set_example(&mut self, name: &str, params: &str) {
+        (self.example, self.params) = (Some(name.to_owned()), Some(params.to_owned()));
     }
 }
 
@@ -315,6 +380,15 @@ impl fmt::Display for Finding {
         }
         if self.places.len() > PLACES_SHOWN {
             line("...", &format!("{} places in all", self.count))?;
+        }
+        if let Some(forgery) = &self.forgery {
+            line("= forged:", forgery.claim())?;
+        }
+        if let (Some(example), Some(params)) = (&self.example, &self.params) {
+            line(
+                "= example:",
+                &format!("`{example}`, with the parameters {params}"),
+            )?;
         }
         if !self.readers.is_empty() {
             line("= read by:", &self.readers.join(", "))?;

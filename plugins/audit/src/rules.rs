@@ -4,8 +4,10 @@
 //! move with them. A value that a range check holds cannot move, so [`sources`] also finds the classes that no
 //! constraint computes. The input accounts for some free classes and sources. The rules judge the others by their values.
 
+mod copies;
 mod gates;
 mod inputs;
+mod lookups;
 mod motion;
 mod sources;
 mod twins;
@@ -21,6 +23,23 @@ use crate::echelon::Echelon;
 use crate::effort::{Effort, Stop};
 use crate::equations::{Equations, Role};
 use crate::report::Rule;
+
+/// A value with more bits may be the negation of a smaller one: each modulus has more than 253.
+const PLAIN_BITS_MAX: u32 = 249;
+
+/// A bit or a low index has at most so many bits. Many sources hold such a value by chance.
+const TINY_BITS_MAX: u32 = 3;
+
+/// An amount or a limb has at most so many bits. No random element is this small.
+const SMALL_BITS_MAX: u32 = 96;
+
+/// With so many bits and [flips](Magnitude::flips), one given cell is unlikely to equal another by chance.
+const RARE_BITS_MIN: u32 = 25;
+const RARE_FLIPS_MIN: u32 = 10;
+
+/// With so many, no two cells of a whole circuit are equal by chance.
+const UNIQUE_BITS_MIN: u32 = 65;
+const UNIQUE_FLIPS_MIN: u32 = 28;
 
 /// One place where a rule or the probe suspects a mistake.
 pub(crate) struct Suspect {
@@ -107,12 +126,30 @@ impl<'a, F: Field> Rules<'a, F> {
         rules.find_gates_that_are_off()?;
         rules.follow_motion()?;
         rules.find_untied()?;
+        rules.find_unchecked_copies()?;
+        rules.find_lookups_that_are_off()?;
         Ok(rules)
     }
 
     /// Whether the probe's report of a class would add nothing.
     pub(crate) fn excuses(&self, class: usize) -> bool {
-        self.facts[class].is_explained || self.facts[class].is_idle
+        self.facts[class].is_explained || self.facts[class].is_idle || self.is_times_zero(class)
+    }
+
+    /// Whether a class is a zero with a range check, which every gate multiplies by zero:
+    ///
+    /// ```text
+    /// quotient * divisor + rest = dividend
+    /// divisor = 0
+    /// so any quotient will do, and the witness has 0
+    /// ```
+    fn is_times_zero(&self, class: usize) -> bool {
+        let equations = self.equations;
+        let is_gate = |it: usize| matches!(equations.role(it), Role::Constraint(..));
+        let is_range = |it: usize| matches!(equations.role(it), Role::Input(at) if equations.lookups[at].inputs.len() == 1);
+        self.facts[class].size.bits() == 0
+            && equations.readers(class).iter().any(|it| is_gate(*it))
+            && equations.dependents(class).all(is_range)
     }
 
     fn is_chosen(&self, class: usize) -> bool {
@@ -233,7 +270,7 @@ impl Magnitude {
             )
         };
         match read(value) {
-            plain if plain.bits() < 250 => (plain, false),
+            plain if plain.bits() <= PLAIN_BITS_MAX => (plain, false),
             plain => (plain, false).min((read(-value), true)),
         }
     }
@@ -245,14 +282,12 @@ impl Magnitude {
         }
     }
 
-    /// Whether it looks like a bit or a low index, which many sources hold by chance.
     fn is_tiny(self) -> bool {
-        self.bits() <= 3
+        self.bits() <= TINY_BITS_MAX
     }
 
-    /// Whether it looks like an integer, such as an amount or a limb. No random element is this small.
     fn is_small(self) -> bool {
-        self.bits() <= 96
+        self.bits() <= SMALL_BITS_MAX
     }
 
     /// How often neighbouring bits differ. Masks and powers of two, which meet by chance, have few such places.
@@ -260,13 +295,11 @@ impl Magnitude {
         (self.0 ^ (self.0 >> 1)).count_ones() + (self.1 ^ (self.1 >> 1)).count_ones()
     }
 
-    /// Whether one given cell is unlikely to share it with another by chance.
     fn is_rare(self) -> bool {
-        self.bits() > 24 && self.flips() >= 10
+        self.bits() >= RARE_BITS_MIN && self.flips() >= RARE_FLIPS_MIN
     }
 
-    /// Whether no two cells of a whole circuit share it by chance.
     fn is_unique(self) -> bool {
-        self.bits() > 64 && self.flips() >= 28
+        self.bits() >= UNIQUE_BITS_MIN && self.flips() >= UNIQUE_FLIPS_MIN
     }
 }

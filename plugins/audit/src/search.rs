@@ -160,18 +160,15 @@ impl<'a> Search<'a> {
     }
 
     /// The equations, unless the time is over first.
-    fn equations<F: Field>(&self, effort: &Effort) -> Result<Option<Equations<F>>, SearchError> {
+    pub(crate) fn equations<F: Field>(
+        &self,
+        effort: &Effort,
+    ) -> Result<Option<Equations<F>>, SearchError> {
         let (circuit, rows) = (self.circuit.circuit(), self.circuit.shape().rows_usable);
         self.circuit
             .check_witness(self.witness)
             .map_err(|refusal| SearchError(refusal.to_string()))?;
-        let public = public_cells(circuit).map(|(cell, _)| (cell, None));
-        let cells = Cells::new(
-            circuit,
-            self.witness,
-            &mut self.order(0).chain(public).chain(self.order(1)),
-            effort,
-        );
+        let cells = self.cells(effort);
         let system = &circuit.constraint_system;
         Err(SearchError(
             match cells.and_then(|cells| Equations::new(system, cells, rows, effort)) {
@@ -185,6 +182,13 @@ impl<'a> Search<'a> {
                 Ok(_) => "two copies of a cell differ".to_owned(),
             },
         ))
+    }
+
+    pub(crate) fn cells<F: Field>(&self, effort: &Effort) -> Result<Cells<F>, Stop> {
+        let circuit = self.circuit.circuit();
+        let public = public_cells(circuit).map(|(cell, _)| (cell, None));
+        let mut order = self.order(0).chain(public).chain(self.order(1));
+        Cells::new(circuit, self.witness, &mut order, effort)
     }
 
     /// The advice cells of a phase, in the order in which the author probably computed them: region after region, and
@@ -251,7 +255,7 @@ impl<'a> Search<'a> {
     }
 
     /// What all uses of a gadget share: its region's name, without namespaces and numbers.
-    fn gadget(&self, region: Option<u32>) -> String {
+    pub(crate) fn gadget(&self, region: Option<u32>) -> String {
         let name = region.and_then(|it| {
             self.annotations.regions[it as usize]
                 .name
@@ -335,14 +339,22 @@ impl<'a> Search<'a> {
 
     /// Describes a fixed cell, or the earliest cell of a class.
     fn describe<F: Field>(&self, cells: &Cells<F>, cell: Cell) -> FoundCell {
+        self.describe_value(cells, cell, cells.at(cell))
+    }
+
+    pub(crate) fn describe_value<F: Field>(
+        &self,
+        cells: &Cells<F>,
+        cell: Cell,
+        value: F,
+    ) -> FoundCell {
         let region = cells.classes[cells.class_of(cell)]
             .region
             .map(|it| &self.annotations.regions[it as usize]);
         let mut public = public_cells(self.circuit.circuit());
         let digits = || {
             String::from_iter(
-                cells
-                    .at(cell)
+                value
                     .to_repr()
                     .iter()
                     .rev()

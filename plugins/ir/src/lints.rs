@@ -24,8 +24,8 @@ const NAMED_MAX: usize = 8;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(Serialize))]
 pub struct Lint {
-    /// Stable: `lint.no_gates`, `lint.gate_always_zero`, `lint.gate_never_on`,
-    /// `lint.column_unconstrained`, `lint.public_input_unbound` or `lint.public_input_free`.
+    /// Stable: `lint.no_gates`, `lint.gate_always_zero`, `lint.gate_never_on`, `lint.lookup_never_on`,
+    /// `lint.table_empty`, `lint.table_only_advice`, `lint.column_unconstrained`, `lint.public_input_unbound` or `lint.public_input_free`.
     pub code: &'static str,
     /// What it is about, such as `` gate 2 `sum` ``.
     pub item: String,
@@ -43,6 +43,7 @@ impl CheckedCircuit {
     pub fn lints(&self) -> Vec<Lint> {
         let nodes = Nodes::of(self.circuit());
         let mut lints = gates(self, &nodes);
+        lints.extend(lookups(self, &nodes));
         lints.extend(columns(self, &nodes));
         lints.extend(public_inputs::lints(self, &nodes));
         lints.truncate(LINTS_MAX);
@@ -114,6 +115,26 @@ fn gates(checked: &CheckedCircuit, nodes: &Nodes) -> Vec<Lint> {
         ));
     }
     lints
+}
+
+fn lookups(checked: &CheckedCircuit, nodes: &Nodes) -> Vec<Lint> {
+    let lookups = checked.circuit().constraint_system.lookups.iter();
+    let lints = lookups.enumerate().filter_map(|(index, lookup)| {
+        let item = format!("lookup {index}");
+        if nodes.is_switched_off(&lookup.inputs) {
+            let detail = "its selectors, or the fixed columns that it is multiplied by, are zero in every row: it \
+                          checks no cell";
+            return Some(Lint::new("lint.lookup_never_on", item, detail));
+        }
+        if !lookup.table.is_empty() && !lookup.table.iter().any(|it| nodes.filled.contains(it)) {
+            let detail = "its table has only zeros, so no other value passes: fill it with `assign_table`";
+            return Some(Lint::new("lint.table_empty", item, detail));
+        }
+        let detail = "its table has only advice columns, so a prover can add entries in their unused rows: add a \
+                      selector or a fixed column that marks the table's rows to both sides";
+        (nodes.is_only_advice(&lookup.computed_table)).then(|| Lint::new("lint.table_only_advice", item, detail))
+    });
+    lints.take(NAMED_MAX).collect()
 }
 
 fn columns(checked: &CheckedCircuit, nodes: &Nodes) -> Vec<Lint> {

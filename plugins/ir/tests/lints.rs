@@ -107,6 +107,39 @@ fn a_gate_times_a_fixed_column_of_zeros_is_named_and_one_times_one_minus_it_is_n
 }
 
 #[test]
+fn a_lookup_that_is_off_in_every_row_or_has_only_zeros_is_named() {
+    let off = |circuit: &mut Circuit| {
+        circuit.layout.selector_rows.retain(|it| it.selector != 1);
+        let cs = &mut circuit.constraint_system;
+        let last = u32::try_from(cs.expressions.len()).unwrap();
+        cs.expressions.extend([
+            Expression::Selector(1),
+            Expression::Advice(0),
+            Expression::Product(last, last + 1),
+        ]);
+        cs.lookups[0].inputs = vec![last + 2; 2];
+    };
+    assert_eq!(found("lint.lookup_never_on", off), ["lookup 0"]);
+    let empty = |circuit: &mut Circuit| {
+        let table = circuit.constraint_system.lookups[0].table.clone();
+        let cells = circuit
+            .layout
+            .fixed_cells
+            .iter_mut()
+            .map(|it| (it.column, &mut it.value));
+        let fills = circuit
+            .layout
+            .fixed_fills
+            .iter_mut()
+            .map(|it| (it.column, &mut it.value));
+        for (_, value) in cells.chain(fills).filter(|it| table.contains(&it.0)) {
+            *value = element(0);
+        }
+    };
+    assert_eq!(found("lint.table_empty", empty), ["lookup 0"]);
+}
+
+#[test]
 fn a_circuit_without_gates_is_named() {
     let none = |circuit: &mut Circuit| circuit.constraint_system.gates.clear();
     assert_eq!(found("lint.no_gates", none), ["the circuit"]);

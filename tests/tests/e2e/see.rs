@@ -42,6 +42,8 @@ fn fuzz_finds_a_forgotten_range_check_by_name_and_exits_with_1() -> anyhow::Resu
         "good.json",
         "--accept",
         "'the number'",
+        "--accept",
+        "the plugin refuses",
     ];
     let ran = cli::aureole(None, folder.path(), accepted)?;
     assert_eq!(ran.code, Some(0), "{}{}", ran.stdout, ran.stderr);
@@ -95,22 +97,50 @@ fn fuzz_keeps_accepted_findings_and_free_cells_in_a_file_with_the_authors_commen
     fuzz(" --accept other --reason meant", 1, "no finding has")?;
     fuzz(" --save --time 0", 1, "unfinished")?;
     assert!(!path.exists());
-    fuzz(" --accept together --reason meant", 0, "wrote")?;
+    fuzz(
+        " --accept together --accept refuses --reason meant",
+        0,
+        "wrote",
+    )?;
     fuzz("", 0, "reason: meant")?;
 
     let saved = format!("# Reviewed.\n{}", fs::read_to_string(&path)?);
     let (before, _) = saved.rsplit_once("= ").unwrap_or_default();
     fs::write(&path, format!("{before}= 0\n"))?;
     fuzz("", 1, "the free cells in 'the number' rose from 0")?;
-    fuzz(" --accept together --reason meant", 1, "rose from 0")?;
+    fuzz(
+        " --accept together --accept refuses --reason meant",
+        1,
+        "rose from 0",
+    )?;
     fuzz(" --save", 0, "nothing suspicious")?;
     assert_eq!(fs::read_to_string(&path)?, saved);
     Ok(())
 }
 
 #[test]
-fn fuzz_has_no_finding_in_the_examples_of_the_bundled_plugins() -> anyhow::Result<()> {
+fn fuzz_names_an_accepted_finding_that_is_gone_and_saving_removes_it() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
+    let path = folder.path().join("audit.toml");
+    fs::write(
+        &path,
+        "[[accepted]]\nrule = 'apart'\nregion = 'hash'\nplaces = 1\nreason = 'for now'\n",
+    )?;
+    fs::copy(plugin_path("preimage")?, folder.path().join("it.wasm"))?;
+    let said = alone(folder.path(), "plugin fuzz it.wasm")?.text()?;
+    assert!(
+        said.contains("audit.toml accepts `apart` in 'hash'"),
+        "{said}"
+    );
+    alone(folder.path(), "plugin fuzz it.wasm --save")?.text()?;
+    assert!(!fs::read_to_string(&path)?.contains("for now"));
+    Ok(())
+}
+
+#[test]
+fn fuzz_has_no_finding_in_the_bundled_plugins_knows_their_inputs_cells_and_their_false_examples_are_refuted()
+-> anyhow::Result<()> {
+    let plugins = Path::new(env!("CARGO_MANIFEST_DIR")).join("../plugins");
     for name in [
         "merkle",
         "range",
@@ -122,7 +152,11 @@ fn fuzz_has_no_finding_in_the_examples_of_the_bundled_plugins() -> anyhow::Resul
         "member-evm",
     ] {
         let file = plugin_path(name)?.display().to_string();
-        cli::aureole(None, folder.path(), ["plugin", "fuzz", &file])?.text()?;
+        let folder = plugins.join(name.replace("member-evm", "member"));
+        let said = cli::aureole(None, &folder, ["plugin", "fuzz", &file])?.text()?;
+        assert!(!said.contains("undecided"), "{said}");
+        let said = cli::aureole(None, &folder, ["plugin", "test", &file])?.text()?;
+        assert!(said.contains(": refuted"), "{said}");
     }
     Ok(())
 }
@@ -148,6 +182,9 @@ fn fuzz_has_no_finding_in_the_first_party_circuits_and_counts_their_free_values(
                 "input.json",
                 "--free",
                 free,
+                // `cubic-c` reads an x of 64 bits, and its statement is about any element.
+                "--accept",
+                "`/x` + 2^64",
             ];
             cli::aureole(None, folder.path(), line)
         };

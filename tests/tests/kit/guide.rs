@@ -51,7 +51,7 @@ async fn the_guides_worked_example_ends_with_a_proof_from_a_node() -> anyhow::Re
 }
 
 #[test]
-fn the_tutorials_reader_forgets_a_copy_is_told_where_mends_it_and_uploads() -> anyhow::Result<()> {
+fn the_tutorials_reader_forgets_a_copy_forges_a_proof_mends_it_and_uploads() -> anyhow::Result<()> {
     let node = Node::start()?;
     let author = Author::of("circles", Some(node.url()))?;
     let part = |name, kind| {
@@ -62,16 +62,36 @@ fn the_tutorials_reader_forgets_a_copy_is_told_where_mends_it_and_uploads() -> a
     };
     let (mistake, finding) = (part("mistake", "rust")?, part("finding", "text")?);
     author.edit("circles/src/circuit.rs", "Ok(running)", &mistake)?;
-    for (verb, code, mark) in [("test", 0, "warning: "), ("fuzz", 1, "SUSPICIOUS: ")] {
+    for (verb, mark) in [("test", "warning: "), ("fuzz", "SUSPICIOUS: ")] {
         let told = author.run(&["plugin", verb, "circles"])?;
-        assert_eq!(told.code, Some(code), "{}", told.stderr);
+        assert_eq!(told.code, Some(1), "{}", told.stderr);
         assert!(
             told.stdout.contains(&[mark, &finding].concat()),
             "{}",
             told.stdout
         );
-        assert_eq!(told.stdout.matches(mark).count(), 1, "{}", told.stdout);
+        assert_eq!(
+            told.stdout.matches("move apart").count(),
+            1,
+            "{}",
+            told.stdout
+        );
     }
+    let published = author.run(&["plugin", "publish", "circles"])?;
+    assert!(published.stderr.contains(&finding), "{}", published.stderr);
+
+    author.write(
+        "circles/examples/false.json",
+        &part("false example", "json")?,
+    )?;
+    let script = format!("cd circles; {}", part("forgery", "sh")?);
+    let said = ran(author.program(Path::new("/bin/sh"))?.args(["-uc", &script]))?.text()?;
+    // `verify` gives the proof to upstream's verifier.
+    let (_, verified) = said.split_once("\nvalid\n").context(said.clone())?;
+    assert!(
+        said.contains(&part("verdict", "text")?) && verified.contains("106"),
+        "{said}"
+    );
 
     let second_line = mistake
         .lines()
@@ -91,7 +111,60 @@ fn the_tutorials_reader_forgets_a_copy_is_told_where_mends_it_and_uploads() -> a
         .program(Path::new("/bin/sh"))?
         .args(["-euc", &script]))?
     .text()?;
+    assert!(said.contains("3 * 5 * 7 is not 106: refuted"), "{said}");
     assert!(said.contains("circles@0.1.1  ready"), "{said}");
+    Ok(())
+}
+
+#[test]
+fn each_command_refuses_a_shape_with_fewer_constraints_than_assign() -> anyhow::Result<()> {
+    let author = Author::of("circles", None)?;
+    author.edit(
+        "circles/src/plugin.rs",
+        "shape(params.factors as usize)",
+        "shape(params.factors as usize - 1)",
+    )?;
+    for line in [
+        "check",
+        "test",
+        "fuzz",
+        "publish",
+        "prove -o proof --input input.json",
+    ] {
+        author.write("input.json", r#"{"factors": [3, 5, 7]}"#)?;
+        let arguments = ["plugin"]
+            .into_iter()
+            .chain(line.split(' '))
+            .chain(["circles"]);
+        let told = author.run(&Vec::from_iter(arguments))?;
+        let said = told.stdout + &told.stderr;
+        let words = "`shape` and `assign` lay out different circuits: only `assign` enables selector 0 on row 2";
+        assert!(
+            told.code == Some(1) && said.contains(words),
+            "{line}: {said}"
+        );
+    }
+    Ok(())
+}
+
+#[test]
+fn a_test_fails_for_an_entry_of_the_plugins_examples_that_is_out_of_date() -> anyhow::Result<()> {
+    let author = Author::of("circles", None)?;
+    author.edit(
+        "circles/src/plugin.rs",
+        r#"{"factors": ["3""#,
+        r#"{"numbers": ["3""#,
+    )?;
+    for verb in ["test", "fuzz"] {
+        let told = author.run(&["plugin", verb, "circles"])?;
+        let said = told.stdout + &told.stderr;
+        assert!(
+            told.code == Some(1)
+                && said.contains("EXAMPLES[0]")
+                && said.contains("the fields are `factors`"),
+            "{said}"
+        );
+    }
     Ok(())
 }
 

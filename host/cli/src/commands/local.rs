@@ -32,6 +32,17 @@ pub(crate) async fn run(
     to: &Destination,
 ) -> anyhow::Result<()> {
     let recorded = Recorded::record(context, component, params, Purpose::Real).await?;
+    prove(context, recorded, chain, input, to).await
+}
+
+/// The same with a circuit that is recorded already.
+pub(crate) async fn prove(
+    context: &Context,
+    recorded: Recorded,
+    chain: Option<Chain>,
+    input: Inputs,
+    to: &Destination,
+) -> anyhow::Result<()> {
     let (count, mut inputs, lines) = match input {
         Inputs::One(input) => (None, vec![input], Lines::default()),
         Inputs::Example => {

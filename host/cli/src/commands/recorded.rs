@@ -24,7 +24,7 @@ pub(crate) struct Recorded {
     pub(crate) host: Host,
     pub(crate) recording: Recording,
     description: Description,
-    schemas: Schemas,
+    pub(crate) schemas: Schemas,
 }
 
 // === impl Recorded ===

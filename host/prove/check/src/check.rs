@@ -24,7 +24,7 @@ use rayon::prelude::*;
 
 pub use self::checker::Checker;
 pub use self::idle::check_unused_rows;
-pub use self::probe::{Effort, Finding, FindingKind, FoundCell, Probed, probe, search};
+pub use self::probe::{Effort, Finding, FindingKind, FoundCell, Probed, forge, probe, search};
 use self::{
     cells::Cells,
     places::QueriedCell,
@@ -147,7 +147,15 @@ fn described<F: Field>(
     let more = found.len().saturating_sub(FAILURES_MAX);
     let described = found.into_iter().take(FAILURES_MAX).map(|found| {
         let LocatedFailure { failure, readings } = found;
-        let region = places::locate(&annotations.regions, failure.row, &readings);
+        // The two cells of a copy are in different rows, and the failure has the row of the first advice cell.
+        let advice = readings
+            .iter()
+            .find(|it| it.column.kind == ColumnKind::Advice);
+        let in_row = match (&failure.fault, advice) {
+            (Fault::Copy { .. }, Some(cell)) => std::slice::from_ref(cell),
+            _ => &readings,
+        };
+        let region = places::locate(&annotations.regions, failure.row, in_row);
         let on_a_row = matches!(
             failure.fault,
             Fault::Constraint { .. } | Fault::Lookup { .. }
@@ -355,8 +363,9 @@ fn check_copies<F: Field>(circuit: &Circuit, cells: &Cells<F>) -> Vec<LocatedFai
         let place = |column, row| {
             CellLocation::new(column, row, places::public_input(circuit, column, row))
         };
-        // The row of the cell that is not a public input says where the author looks.
-        let row = if left.kind == ColumnKind::Instance {
+        // The author looks for the advice cell, not for a constant or a public input.
+        let is_advice = [left, right].map(|it| it.kind == ColumnKind::Advice);
+        let row = if left.kind == ColumnKind::Instance || is_advice == [false, true] {
             copy.right_row
         } else {
             copy.left_row

@@ -22,7 +22,7 @@ pub use aureole_backend::{
 pub use aureole_check::{
     Cell, CellLocation, CellValue, Checker, Effort, FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX,
     Failure, Fault, Finding, FindingKind, FoundCell, Probed, RegionRow, Unsatisfied, Values, check,
-    check_drawn, check_unused_rows, diagnose, explain, probe, search,
+    check_drawn, check_unused_rows, diagnose, explain, forge, probe, search,
 };
 pub use aureole_ipa::{
     BATCH_MAX, CRATES, Halo2Ipa, K_MAX, KEY_DOMAIN, ParamsDir, ProvingKeys, Speed, VerifyingKeys,

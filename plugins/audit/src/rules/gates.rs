@@ -1,4 +1,10 @@
 //! Finds rows where a gate is off, although it would hold there and compute a value that the prover now chooses.
+//!
+//! ```text
+//! a = 3 and b = 5 are in a row, and c = 15 is assigned beside them
+//! a * b = c would hold there, but its selector is off
+//! no other constraint computes c
+//! ```
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,14 +18,8 @@ use crate::report::Rule;
 impl<F: Field> Rules<'_, F> {
     pub(super) fn find_gates_that_are_off(&mut self) -> Result<(), Stop> {
         let (equations, cells) = (self.equations, &self.equations.cells);
-        let mut by_selector = BTreeMap::<u32, Vec<_>>::new();
-        for constraint in &equations.programs {
-            if let (Role::Constraint(..), Some(selector)) = (constraint.0, constraint.1.selector) {
-                by_selector.entry(selector).or_default().push(constraint);
-            }
-        }
         let mut loose_rows = BTreeMap::new();
-        for (selector, constraints) in by_selector {
+        for (selector, constraints) in equations.by_selector() {
             let mut rows = BTreeSet::new();
             for (column, rotation) in
                 BTreeSet::from_iter(constraints.iter().flat_map(|it| it.1.queries()))

@@ -2,11 +2,23 @@
 //!
 //! One random direction stands for all: two classes get the same speed only if they always move together. The input's
 //! small numbers stay, because honest results move with them.
+//!
+//! ```text
+//! apart:   a * b = c     d * e = f     d is assigned c's value, without a copy
+//! small:   s + x = t     t is public   s is assigned 0, and is no constant
+//! unbound: a * b = c     p is public   nothing ties p to c
+//! ```
+
+use std::collections::BTreeMap;
 
 use super::Rules;
-use crate::cells::{Cell, Field, scrambled};
+use crate::cells::{CONSTANT, Cell, Field, public_cells, scrambled};
 use crate::effort::Stop;
 use crate::report::Rule;
+
+/// The most public values that may repeat the input unread. A signed message or its digest fits into two. A longer
+/// list, such as the clues of a puzzle, is meant to be checked.
+const UNREAD_MESSAGE_MAX: usize = 2;
 
 impl<F: Field> Rules<'_, F> {
     pub(super) fn follow_motion(&mut self) -> Result<(), Stop> {
@@ -14,6 +26,7 @@ impl<F: Field> Rules<'_, F> {
         let mut speeds = vec![F::ZERO; count];
         // The latest free class that moves each class. One suspect is enough for all that it moves.
         let (mut drivers, mut is_reported) = (Vec::from_iter(0..count), vec![false; count]);
+        let is_message = self.has_only_short_messages();
         for class in 1..count {
             self.effort.check(class)?;
             let facts = self.facts[class];
@@ -34,7 +47,7 @@ impl<F: Field> Rules<'_, F> {
                 None if facts.is_input => scrambled(self.equations.cells.value(class)),
                 None => scrambled(F::from(class as u64)),
             };
-            if let Some((rule, other, speed)) = self.judge(class, &speeds) {
+            if let Some((rule, other, speed)) = self.judge(class, &speeds, is_message) {
                 // The verifier sees a public operand, so it needs no range check.
                 let is_given = rule == Rule::Small
                     && self.echelon.is_free(class)
@@ -56,8 +69,24 @@ impl<F: Field> Rules<'_, F> {
         Ok(())
     }
 
+    /// Whether no public input has more unread values than a message.
+    fn has_only_short_messages(&self) -> bool {
+        let (cells, mut unread) = (&self.equations.cells, BTreeMap::<_, usize>::new());
+        for (cell, name) in public_cells(self.search.circuit.circuit()) {
+            let class = cells.class_of(cell);
+            *unread.entry(name).or_default() +=
+                usize::from(class != CONSTANT && self.equations.readers(class).is_empty());
+        }
+        unread.values().all(|it| *it <= UNREAD_MESSAGE_MAX)
+    }
+
     /// What is odd about a class's speed, the cell that shows it, and the speed that was probably meant.
-    fn judge(&self, class: usize, speeds: &[F]) -> Option<(Rule, Option<Cell>, F)> {
+    fn judge(
+        &self,
+        class: usize,
+        speeds: &[F],
+        is_message: bool,
+    ) -> Option<(Rule, Option<Cell>, F)> {
         let (facts, classes) = (&self.facts[class], &self.equations.cells.classes);
         let (moves, is_free) = (speeds[class] != F::ZERO, self.echelon.is_free(class));
         if let Some(twin) = facts.twin.map(|it| it as usize) {
@@ -77,7 +106,7 @@ impl<F: Field> Rules<'_, F> {
         }
         let (of, is_read) = (&classes[class], !self.equations.readers(class).is_empty());
         // A circuit may expose a number of the input without reading it, as a signature covers its message.
-        if of.is_public && !is_read && !(of.is_copied && facts.is_input) {
+        if of.is_public && !is_read && !(of.is_copied && facts.is_input && is_message) {
             return Some((Rule::Unbound, None, F::ZERO));
         }
         if !moves || facts.is_input || !is_read {

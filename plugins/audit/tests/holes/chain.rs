@@ -1,6 +1,6 @@
 //! A plugin that uses one gadget many times, and makes the mistake that its parameters ask for.
 
-use aureole_sdk::{Fp, K, Plugin, Problem, PublicInput, schemars};
+use aureole_sdk::{Element, Fp, K, Plugin, Problem, PublicInput, schemars};
 use ff::PrimeField as _;
 use halo2_proofs::{
     circuit::{AssignedCell, Layouter, SimpleFloorPlanner, Value},
@@ -39,7 +39,7 @@ pub(crate) struct Params {
 
 /// Folds private words into a public state.
 #[derive(Clone)]
-pub(crate) struct Chain(Params, Vec<u64>);
+pub(crate) struct Chain(Params, Vec<Fp>);
 
 fn mixed(state: Fp, word: Fp) -> Fp {
     Fp::from(u64::from(state.to_repr()[0] ^ word.to_repr()[0]) * 7 % 16)
@@ -56,7 +56,7 @@ impl Chain {
             .iter()
             .enumerate()
             .scan(Fp::one(), |state, (step, word)| {
-                let word = Fp::from(*word)
+                let word = *word
                     * if self.has(Mistake::Hint, step) {
                         Fp::ROOT_OF_UNITY
                     } else {
@@ -171,7 +171,7 @@ impl Plugin for Chain {
     const PUBLIC_INPUTS: &'static [(&'static str, &'static str)] = &[("state", "")];
 
     type Params = Params;
-    type Input = Vec<u64>;
+    type Input = Vec<Element<Fp>>;
     type Circuit = Self;
 
     fn k(_: &Params) -> K {
@@ -183,11 +183,14 @@ impl Plugin for Chain {
     }
 
     fn shape(params: &Params) -> Self {
-        Self(params.clone(), vec![0; params.steps])
+        Self(params.clone(), vec![Fp::zero(); params.steps])
     }
 
-    fn assign(params: &Params, words: Vec<u64>) -> Result<(Self, Vec<Fp>), Problem> {
-        let chain = Self(params.clone(), words);
+    fn assign(params: &Params, words: Self::Input) -> Result<(Self, Vec<Fp>), Problem> {
+        let chain = Self(
+            params.clone(),
+            words.into_iter().map(Element::get).collect(),
+        );
         let state = chain.rows().last().unwrap()[2];
         Ok((chain, vec![state]))
     }

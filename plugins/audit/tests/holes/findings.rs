@@ -27,8 +27,12 @@ fn params(mistake: Mistake, at: &[usize]) -> Params {
     }
 }
 
+fn input(words: &[u64]) -> String {
+    json!(Vec::from_iter(words.iter().map(u64::to_string))).to_string()
+}
+
 fn report(params: &Params, words: &[u64]) -> Report {
-    match audit::<Chain>(&json!(params).to_string(), &json!(words).to_string()) {
+    match audit::<Chain>(&json!(params).to_string(), &input(words)) {
         Err(Failure::Findings(report)) => *report,
         other => other.unwrap(),
     }
@@ -133,8 +137,7 @@ fn a_mistake_in_a_gadget_that_is_used_a_thousand_times_is_one_finding() {
 #[test]
 fn a_failure_names_region_column_offset_and_cure_but_no_value() {
     let params = params(Mistake::Copy, &[1]);
-    let failure =
-        audit::<Chain>(&json!(params).to_string(), &json!(LARGE).to_string()).unwrap_err();
+    let failure = audit::<Chain>(&json!(params).to_string(), &input(&LARGE)).unwrap_err();
     let text = format!("{failure:?} {}", json!(report(&params, &LARGE)));
     for part in [
         "--> `state`, region 'right/step 1', offset 1, advice column 0, row 3",
@@ -179,7 +182,7 @@ fn open(file: &str, params: &Params) -> Vec<&'static str> {
     report.open().map(|it| it.rule).collect()
 }
 
-const ENTRY: &str = "\u{feff}[[accepted]]\r\nrule = 'apart'\r\nregion = 'step #'\r\ngate = 'product'\r\nplaces = 1\r\nreason = 'meant'";
+const ENTRY: &str = "\u{feff}[[accepted]]\r\nrule = 'apart'\r\nregion = 'step #'\r\ngate = 'product'\r\nplaces = 1\r\nforged = true\r\nreason = 'meant'";
 
 #[test]
 fn an_accepted_finding_survives_moved_rows_but_not_one_more_place() {
@@ -199,6 +202,23 @@ fn an_accepted_finding_survives_moved_rows_but_not_one_more_place() {
 }
 
 #[test]
+fn an_accepted_finding_opens_again_once_a_proof_is_forged() {
+    let earlier = ENTRY.replace("forged = true", "");
+    assert_eq!(open(&earlier, &params(Mistake::Copy, &[2])), ["apart"]);
+}
+
+#[test]
+fn an_entry_that_accepts_more_than_is_found_gets_a_warning() {
+    let file = ENTRY.parse::<Accepted>().unwrap();
+    let unused = |mistake| file.unused(&report(&params(mistake, &[2]), &LARGE));
+    assert!(unused(Mistake::Copy).is_empty());
+    assert!(
+        unused(Mistake::None)[0]
+            .contains("accepts `apart` in 'step #' at 1 places, and the search found 0")
+    );
+}
+
+#[test]
 fn a_free_cell_that_no_rule_suspects_fails_only_beyond_the_saved_number() {
     let file = |count| format!("[free-cells.'{{\"b\": 2, \"a\": 1}}']\n'step #' = {count}");
     let params = params(Mistake::Hint, &[2]);
@@ -214,6 +234,7 @@ fn a_bad_file_is_refused_with_its_place() {
             "finding 1 has an empty `reason`",
         ),
         (ENTRY.replace("places", "count"), "line 5"),
+        ("inputs.age = []".to_owned(), "such as \"/age\""),
         ("[free-cells.default]".to_owned(), "parameters as JSON"),
     ] {
         let error = file.parse::<Accepted>().unwrap_err().to_string();

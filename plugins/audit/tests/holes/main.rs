@@ -5,8 +5,10 @@
     reason = "a test that cannot set up should stop at once"
 )]
 
+mod adult;
 mod chain;
 mod findings;
+mod forged;
 
 use aureole_audit::{AuditError, FreedomError, freedom, tampered_cells, tampered_public_inputs};
 use aureole_sdk::{K, PublicInput, ir, record};

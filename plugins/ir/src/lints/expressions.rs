@@ -12,8 +12,14 @@ pub(super) struct Nodes {
     off: Vec<bool>,
     /// Depends on the witness or the public inputs.
     varies: Vec<bool>,
+    /// Depends on them in a part that is not `off`.
+    varies_when_on: Vec<bool>,
+    /// Reads a selector, a fixed column or an instance column, which a prover cannot choose.
+    is_anchored: Vec<bool>,
     /// Part of a lookup, or of a gate that is on somewhere.
     reached: Vec<bool>,
+    /// Fixed columns with anything but zeros.
+    pub(super) filled: BTreeSet<u32>,
     /// Expressions by index, to walk them.
     list: Vec<Expression>,
 }
@@ -36,12 +42,14 @@ impl Nodes {
             .iter()
             .map(|row| row.selector)
             .collect();
-        let filled = filled_columns(circuit);
         let mut nodes = Self {
             zero: Vec::with_capacity(cs.expressions.len()),
             off: Vec::with_capacity(cs.expressions.len()),
             varies: Vec::with_capacity(cs.expressions.len()),
+            varies_when_on: Vec::with_capacity(cs.expressions.len()),
+            is_anchored: Vec::with_capacity(cs.expressions.len()),
             reached: Vec::new(),
+            filled: filled_columns(circuit),
             list: cs.expressions.clone(),
         };
         for expression in &cs.expressions {
@@ -50,17 +58,25 @@ impl Nodes {
                 Expression::Fixed(query) => cs
                     .fixed_queries
                     .get(*query as usize)
-                    .is_some_and(|query| !filled.contains(&query.column)),
+                    .is_some_and(|query| !nodes.filled.contains(&query.column)),
                 _ => vanishes(expression, &nodes.off),
             };
-            let varies = match *expression {
-                Expression::Advice(_) | Expression::Instance(_) => true,
-                Expression::Constant(_) | Expression::Selector(_) | Expression::Fixed(_) => false,
-                Expression::Negated(a) | Expression::Scaled(a, _) => get(&nodes.varies, a),
-                Expression::Sum(a, b) | Expression::Product(a, b) => {
-                    get(&nodes.varies, a) || get(&nodes.varies, b)
-                }
+            let in_operand = |facts: &[bool]| match *expression {
+                Expression::Negated(a) | Expression::Scaled(a, _) => get(facts, a),
+                Expression::Sum(a, b) | Expression::Product(a, b) => get(facts, a) || get(facts, b),
+                _ => false,
             };
+            let is_value = matches!(expression, Expression::Advice(_) | Expression::Instance(_));
+            let is_anchor = matches!(
+                expression,
+                Expression::Selector(_) | Expression::Fixed(_) | Expression::Instance(_)
+            );
+            let varies = is_value || in_operand(&nodes.varies);
+            let varies_when_on = !off && (is_value || in_operand(&nodes.varies_when_on));
+            nodes.varies_when_on.push(varies_when_on);
+            nodes
+                .is_anchored
+                .push(is_anchor || in_operand(&nodes.is_anchored));
             let zero = vanishes(expression, &nodes.zero);
             nodes.zero.push(zero);
             nodes.off.push(off);
@@ -76,6 +92,18 @@ impl Nodes {
 
     pub(super) fn is_off(&self, node: NodeIndex) -> bool {
         get(&self.off, node)
+    }
+
+    /// Whether these expressions read cells, but only in parts that are off in every row.
+    pub(super) fn is_switched_off(&self, nodes: &[NodeIndex]) -> bool {
+        let any = |facts: &[bool]| nodes.iter().any(|node| get(facts, *node));
+        any(&self.varies) && !any(&self.varies_when_on)
+    }
+
+    /// Whether these expressions read advice columns and no others.
+    pub(super) fn is_only_advice(&self, nodes: &[NodeIndex]) -> bool {
+        let any = |facts: &[bool]| nodes.iter().any(|node| get(facts, *node));
+        any(&self.varies) && !any(&self.is_anchored)
     }
 
     /// Advice columns that a lookup reads, or a gate that is on somewhere.

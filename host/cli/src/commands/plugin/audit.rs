@@ -1,26 +1,40 @@
-//! The search for missing constraints, as `plugin test` and `plugin fuzz` run it on a plugin in the sandbox.
+//! The search for missing constraints, as `plugin test`, `fuzz` and `publish` run it on a plugin in the sandbox.
 
 mod file;
+pub(super) mod forged;
+mod witnesses;
 
+use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use anyhow::bail;
-use aureole_audit::{Report, Search, numbers_in};
+use anyhow::{Context as _, bail};
+use aureole_audit::{Accepted, Document, Forge, Report, Search, numbers_in};
+use aureole_ir::Annotations;
 use aureole_prover::Effort;
+use aureole_runtime::Description;
 use serde_json::Value;
 
 pub(super) use self::file::AuditFile;
+use self::witnesses::Sandboxed;
+use super::examples::{self, Example, Expectation};
 use crate::commands::recorded::whole_witness;
 use crate::commands::{Context, unsatisfied};
-use crate::host::{Host, Recording, failure};
+use crate::host::{Host, Recording, Schemas, failure};
 use crate::progress;
+
+/// The time for each example of a short search. It suffices for a million cells, and an author runs it after each edit.
+pub(super) const SHORT_TIME: Duration = Duration::from_secs(5);
 
 /// How a plugin's circuits are searched.
 pub(super) struct Auditor<'a> {
     pub(super) context: &'a Context,
     pub(super) host: &'a Host,
-    /// The time limit for each input.
+    pub(super) schemas: &'a Schemas,
+    pub(super) description: &'a Description,
+    pub(super) accepted: &'a Accepted,
+    /// The time limit for each example.
     pub(super) time: Option<Duration>,
     pub(super) reveal: bool,
 }
@@ -33,52 +47,64 @@ pub(super) fn merged(reports: impl IntoIterator<Item = Report>) -> Report {
     all
 }
 
+/// The good and the impossible examples in a crate's folder.
+pub(super) fn examples_in(folder: Option<&Path>) -> anyhow::Result<Vec<Example>> {
+    let mut all = match folder {
+        Some(folder) if !examples::files(folder)?.is_empty() => examples::read(folder)?,
+        _ => Vec::new(),
+    };
+    all.retain(|it| !matches!(it.expect, Expectation::Refused { .. }));
+    Ok(all)
+}
+
+/// The parameters of each circuit, with its examples.
+pub(super) fn by_params(
+    all: Vec<Example>,
+    description: &Description,
+) -> anyhow::Result<Vec<(Value, Vec<Example>)>> {
+    let mut circuits = BTreeMap::new();
+    for example in all {
+        let params = example
+            .params
+            .clone()
+            .or_else(|| description.default_params.clone());
+        let params = params
+            .context("the plugin has no default parameters: give each example its `params`")?;
+        let circuit = circuits
+            .entry(params.to_string())
+            .or_insert((params, Vec::new()));
+        circuit.1.push(example);
+    }
+    Ok(circuits.into_values().collect())
+}
+
 // === impl Auditor ===
 
 impl Auditor<'_> {
-    /// Searches a circuit around the witness of each input. The inputs fit the plugin's schema.
+    /// Searches a circuit around the witness of each good example, and judges the impossible ones in their order.
     pub(super) async fn search(
         &self,
         recording: &Recording,
-        inputs: &[Value],
+        examples: &[Example],
     ) -> anyhow::Result<Report> {
         let regions = Arc::new(self.host.annotations(recording).await.map_err(failure)?);
-        let mut reports = Vec::new();
-        for input in inputs {
-            let bar = progress::values(self.context.output, "looking for missing constraints");
-            let witness = whole_witness(self.host, recording, input).await?;
-            let (circuit, regions, numbers) = (
-                recording.circuit.clone(),
-                Arc::clone(&regions),
-                numbers_in(input),
-            );
-            let effort = Arc::new(self.time.map_or_else(Effort::unbounded, Effort::within));
-            let (watched, reveal) = (Arc::clone(&effort), self.reveal);
-            let mut searching = tokio::task::spawn_blocking(move || {
-                let mut search = Search::new(&circuit, &regions, &witness);
-                (search.input, search.reveal) = (&numbers, reveal);
-                aureole_prover::search(&search, &effort)
-            });
-            let searched = loop {
-                match tokio::time::timeout(progress::TURN, &mut searching).await {
-                    Ok(searched) => break searched?,
-                    Err(_) => progress::set(&bar, watched.progress()),
-                }
-            };
-            bar.finish_and_clear();
-            match searched {
-                Ok(report) => reports.push(report),
-                Err(broken) => {
-                    unsatisfied::print(
-                        &unsatisfied::failures(&broken),
-                        broken.more,
-                        Some(recording.circuit.circuit()),
-                    );
-                    bail!("the input does not satisfy the circuit, so there is nothing to change");
-                }
+        let (mut report, mut slowest) = (Report::default(), Duration::ZERO);
+        report.finished = true;
+        for example in examples
+            .iter()
+            .filter(|it| it.expect != Expectation::Impossible)
+        {
+            let (start, name) = (Instant::now(), &example.name);
+            let searched = self.rules(recording, &regions, example).await;
+            let mut found =
+                searched.with_context(|| format!("the example `{name}` gives no proof"))?;
+            for finding in &mut found.findings {
+                finding.set_example(name, &recording.params.to_string());
             }
+            report.merge(found);
+            slowest = slowest.max(start.elapsed());
         }
-        let mut report = merged(reports);
+        self.forge(recording, &regions, examples, slowest, &mut report)?;
         let cells = report.advice_cells();
         if !cells.is_empty() {
             // The findings are useful without names too.
@@ -90,5 +116,96 @@ impl Auditor<'_> {
             );
         }
         Ok(report)
+    }
+
+    /// Runs the rules and the probe.
+    async fn rules(
+        &self,
+        recording: &Recording,
+        regions: &Arc<Annotations>,
+        example: &Example,
+    ) -> anyhow::Result<Report> {
+        let input = self.schemas.check_input(&example.input).map_err(failure)?;
+        let bar = progress::values(self.context.output, "looking for missing constraints");
+        let witness = whole_witness(self.host, recording, &input).await?;
+        let (circuit, regions, numbers) = (
+            recording.circuit.clone(),
+            Arc::clone(regions),
+            numbers_in(&input),
+        );
+        let effort = Arc::new(self.time.map_or_else(Effort::unbounded, Effort::within));
+        let (watched, reveal) = (Arc::clone(&effort), self.reveal);
+        let mut searching = tokio::task::spawn_blocking(move || {
+            let mut search = Search::new(&circuit, &regions, &witness);
+            (search.input, search.reveal) = (&numbers, reveal);
+            aureole_prover::search(&search, &effort)
+        });
+        let searched = loop {
+            match tokio::time::timeout(progress::TURN, &mut searching).await {
+                Ok(searched) => break searched?,
+                Err(_) => progress::set(&bar, watched.progress()),
+            }
+        };
+        bar.finish_and_clear();
+        searched.or_else(|broken| {
+            unsatisfied::print(
+                &unsatisfied::failures(&broken),
+                broken.more,
+                Some(recording.circuit.circuit()),
+            );
+            bail!("the input does not satisfy the circuit, so there is nothing to change");
+        })
+    }
+
+    /// Looks for counterexamples, in the time that the rules have not `used`.
+    fn forge(
+        &self,
+        recording: &Recording,
+        regions: &Annotations,
+        examples: &[Example],
+        used: Duration,
+        report: &mut Report,
+    ) -> anyhow::Result<()> {
+        let examples = Vec::from_iter(examples.iter().map(|it| {
+            let input = Document::new(&it.input, &self.description.input_schema);
+            let mut example = aureole_audit::Example::new(it.name.clone(), input);
+            example.impossible =
+                (it.expect == Expectation::Impossible).then(|| it.public.0.clone());
+            example.is_private = it.is_private;
+            example
+        }));
+        let (params, input_cells) = (recording.params.to_string(), self.accepted.input_cells());
+        let mut forge = Forge::new(&recording.circuit, regions, &params, &examples);
+        (forge.input_cells, forge.reveal) = (&input_cells, self.reveal);
+        forge.time = self.time.map(|it| it.saturating_sub(used));
+        let mut plugin = Sandboxed {
+            host: self.host,
+            schemas: self.schemas,
+            recording,
+        };
+        let spinner = progress::spinner(self.context.output, "trying to forge a proof");
+        let forged =
+            tokio::task::block_in_place(|| aureole_prover::forge(&forge, &mut plugin, report));
+        spinner.finish_and_clear();
+        Ok(forged?)
+    }
+
+    /// Compares the layouts of key and witness for each example that fits the schema.
+    pub(super) async fn check_layouts(
+        &self,
+        recording: &Recording,
+        examples: &[Example],
+    ) -> anyhow::Result<()> {
+        for example in examples {
+            if let Ok(input) = self.schemas.check_input(&example.input) {
+                let compared = self
+                    .host
+                    .check_layouts(recording, &input)
+                    .await
+                    .map_err(failure);
+                compared.with_context(|| format!("the example `{}` fails", example.name))?;
+            }
+        }
+        Ok(())
     }
 }

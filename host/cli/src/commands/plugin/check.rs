@@ -10,8 +10,8 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::accumulator;
 use super::source::Source;
+use super::{accumulator, examples};
 use crate::commands::{Context, read_json};
 use crate::host::{Answer, Host, KeyedCircuit, Schemas, check_contract, nondeterministic};
 use crate::workbench::Purpose;
@@ -46,6 +46,9 @@ pub(crate) struct Check {
 /// The step that is listed only if no input can be proved.
 const INPUTS: &str = "inputs";
 
+/// The step that is listed only if `shape` and `assign` differ.
+const LAYOUTS: &str = "layouts";
+
 /// The step that only plugins for Ethereum have.
 const CONTRACT: &str = "contract";
 
@@ -74,7 +77,14 @@ pub(super) async fn run(context: &Context, options: &Check) -> anyhow::Result<Ex
     let spinner = progress::spinner(context.output, "checking");
     let mut findings = Findings::default();
     // The steps after a refusal cannot be taken; the list says so by ending there.
-    let _ = steps(&host, params, &mut findings).await;
+    let is_default = params.is_none();
+    if let Some(description) = steps(&host, params, &mut findings)
+        .await
+        .filter(|_| is_default)
+        && let Err(problem) = compare_layouts(&host, &description).await
+    {
+        findings.take(LAYOUTS, Err(problem), |()| String::new());
+    }
     spinner.finish_and_clear();
     let digest = host.component().to_string();
     let ok = findings.ok();
@@ -89,6 +99,29 @@ pub(super) async fn run(context: &Context, options: &Check) -> anyhow::Result<Ex
     } else {
         ExitCode::FAILURE
     })
+}
+
+/// Compares the layouts of key and witness for the plugin's own examples.
+async fn compare_layouts(host: &Host, description: &Description) -> Answer<()> {
+    let examples = examples::of_plugin(description);
+    let Some(params) = description
+        .default_params
+        .clone()
+        .filter(|_| !examples.is_empty())
+    else {
+        return Ok(());
+    };
+    let (schemas, recording) = (
+        Schemas::compile(description)?,
+        host.recording(params).await?,
+    );
+    for input in examples
+        .iter()
+        .flat_map(|it| schemas.check_input(&it.input))
+    {
+        host.check_layouts(&recording, &input).await?;
+    }
+    Ok(())
 }
 
 /// Takes the steps of an inspection until one is refused.
@@ -323,6 +356,9 @@ impl Findings {
             Some(finding) if finding.step == INPUTS => {
                 "a node takes it, and no input of it can be proved"
             }
+            Some(finding) if finding.step == LAYOUTS => {
+                "a node takes it, but its key is that of another circuit"
+            }
             Some(_) => "a node with default limits refuses it",
         }
     }
@@ -342,6 +378,7 @@ impl Findings {
                 let code = code.as_deref().unwrap_or_default();
                 let place = path
                     .as_deref()
+                    .filter(|path| !path.is_empty())
                     .map(|path| format!(" at {path}"))
                     .unwrap_or_default();
                 let remedy = print::cure(code, detail)
@@ -373,6 +410,7 @@ impl Findings {
             };
             let place = path
                 .as_deref()
+                .filter(|path| !path.is_empty())
                 .map(|path| format!(" at {path}"))
                 .unwrap_or_default();
             let code = code

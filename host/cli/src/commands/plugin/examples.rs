@@ -8,14 +8,18 @@
 //!  "expect": {"proves": {"product": "0x00…1e"}}}
 //! ```
 //!
-//! `expect` is `"proves"`, `{"proves": {NAME: ELEMENT or [ELEMENT…]}}` with public inputs, or
-//! `{"refused": {"code": CODE, "path": POINTER}}`. The path is optional.
+//! `expect` is `"proves"`, `{"proves": {NAME: ELEMENT or [ELEMENT…]}}` with public inputs,
+//! `{"refused": {"code": CODE, "path": POINTER}}` with an optional path, or `"impossible"`. An impossible example may
+//! give public inputs under `public`.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail, ensure};
+use aureole_audit::public_inputs_in;
+use aureole_ir::FieldElement;
+use aureole_runtime::Description;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -36,6 +40,12 @@ pub(crate) struct Example {
     pub(crate) input: Value,
     /// What should become of it.
     pub(crate) expect: Expectation,
+    /// The public inputs of an impossible example, where they are not those of the plugin's witness.
+    #[serde(default)]
+    pub(crate) public: Elements,
+    /// Whether the input is not the author's example, and may be a real secret.
+    #[serde(skip)]
+    pub(crate) is_private: bool,
 }
 
 /// What should become of an example.
@@ -43,17 +53,29 @@ pub(crate) struct Example {
 #[serde(try_from = "Value")]
 pub(crate) enum Expectation {
     /// A proof that verifies; where public inputs are named, with these.
-    Proves(BTreeMap<String, Elements>),
+    Proves(Elements),
+    /// No witness satisfies the circuit, however a prover computes it.
+    Impossible,
     /// A refusal with this code, at this place.
     Refused { code: String, path: Option<String> },
 }
 
-/// One field element, or several.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(untagged)]
-pub(crate) enum Elements {
-    One(String),
-    Several(Vec<String>),
+/// Public inputs by name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "Value")]
+pub(crate) struct Elements(pub(crate) BTreeMap<String, Vec<FieldElement>>);
+
+/// The plugin's constant `EXAMPLES`. They are for the default parameters, so a plugin without those has none.
+pub(crate) fn of_plugin(description: &Description) -> Vec<Example> {
+    let inputs = description.input_schema["examples"].as_array();
+    let inputs = inputs
+        .filter(|_| description.default_params.is_some())
+        .into_iter()
+        .flatten();
+    let named = inputs
+        .enumerate()
+        .map(|(at, it)| Example::good(format!("EXAMPLES[{at}]"), None, it.clone()));
+    named.collect()
 }
 
 /// Reads a crate's examples, in the order of their files' names.
@@ -66,10 +88,14 @@ pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<Example>> {
             one => vec![one],
         };
         for (at, example) in list.into_iter().enumerate() {
-            examples.push(
-                Example::deserialize(example)
-                    .with_context(|| format!("{shown}: example {at} is malformed"))?,
+            let example = Example::deserialize(example)
+                .with_context(|| format!("{shown}: example {at} is malformed"))?;
+            ensure!(
+                example.public.0.is_empty() || example.expect == Expectation::Impossible,
+                "{shown}: example {at} has `public`, which only goes with \"expect\": \"impossible\"; write the public \
+                 inputs of a proof as {{\"proves\": {{NAME: ELEMENT}}}}"
             );
+            examples.push(example);
         }
     }
     ensure!(
@@ -113,15 +139,15 @@ impl TryFrom<Value> for Expectation {
             path: Option<String>,
         }
         if value == "proves" {
-            return Ok(Self::Proves(BTreeMap::new()));
+            return Ok(Self::Proves(Elements::default()));
+        }
+        if value == "impossible" {
+            return Ok(Self::Impossible);
         }
         let fields = value.as_object().filter(|fields| fields.len() == 1);
         match fields.and_then(|fields| fields.iter().next()) {
             Some((word, inputs)) if word == "proves" => {
-                let inputs = BTreeMap::deserialize(inputs).context(
-                    "`proves` takes public inputs by name, each an element or a list of them",
-                )?;
-                Ok(Self::Proves(inputs))
+                Ok(Self::Proves(Elements::deserialize(inputs)?))
             }
             Some((word, refused)) if word == "refused" => {
                 let Refused { code, path } = Refused::deserialize(refused)
@@ -129,20 +155,32 @@ impl TryFrom<Value> for Expectation {
                 Ok(Self::Refused { code, path })
             }
             _ => bail!(
-                "`expect` is \"proves\", {{\"proves\": {{…}}}} or {{\"refused\": {{\"code\": …}}}}"
+                "`expect` is \"proves\", \"impossible\", {{\"proves\": {{…}}}} or {{\"refused\": {{\"code\": …}}}}"
             ),
         }
     }
 }
 
-// === impl Elements ===
+impl TryFrom<Value> for Elements {
+    type Error = String;
 
-impl Elements {
-    /// The elements in lower case.
-    pub(crate) fn list(&self) -> Vec<String> {
-        match self {
-            Self::One(element) => vec![element.to_lowercase()],
-            Self::Several(elements) => elements.iter().map(|text| text.to_lowercase()).collect(),
+    fn try_from(value: Value) -> Result<Self, String> {
+        public_inputs_in(&value).map(Self)
+    }
+}
+
+// === impl Example ===
+
+impl Example {
+    /// An example that must give a proof.
+    pub(crate) fn good(name: String, params: Option<Value>, input: Value) -> Self {
+        Self {
+            name,
+            params,
+            input,
+            expect: Expectation::Proves(Elements::default()),
+            public: Elements::default(),
+            is_private: false,
         }
     }
 }
@@ -160,8 +198,12 @@ mod tests {
     }
 
     #[test]
-    fn the_three_expectations_read() {
-        let proves = Expectation::Proves(BTreeMap::new());
+    fn each_expectation_reads() {
+        let proves = Expectation::Proves(Elements::default());
+        assert_eq!(
+            expectation(json!("impossible")),
+            Ok(Expectation::Impossible)
+        );
         assert_eq!(expectation(json!("proves")), Ok(proves.clone()));
         assert_eq!(expectation(json!({"proves": {}})), Ok(proves));
         let refused = json!({"refused": {"code": "input.invalid"}});
@@ -173,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn another_expectation_is_refused_with_the_three() {
+    fn another_expectation_is_refused_with_the_known_ones() {
         for other in [
             json!("fails"),
             json!({}),

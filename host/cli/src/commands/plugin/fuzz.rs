@@ -1,19 +1,19 @@
 //! `aureole plugin fuzz`: looks for missing constraints, and fails on a finding that the author has not accepted.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context as _, ensure};
+use anyhow::ensure;
 use aureole_audit::{Finding, FoundCell, Report};
 use aureole_ir::Witness;
 use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::audit::{AuditFile, Auditor, merged};
-use super::examples::{self, Expectation};
+use super::audit::forged::Evidence;
+use super::audit::{self, AuditFile, Auditor, merged};
+use super::examples::{self, Example};
 use super::source::Source;
 use crate::commands::recorded::Recorded;
 use crate::commands::{Context, read_json};
@@ -23,7 +23,8 @@ use crate::workbench::Purpose;
 /// Look for missing constraints around the witnesses of good inputs.
 ///
 /// It reports equal cells that lack a copy constraint, gates that are off, and changes of the
-/// witness that still satisfy the circuit. It exits with 1 if it finds something that `audit.toml`
+/// witness that still satisfy the circuit. It also tries to forge a proof: of a second result, of an
+/// input that the plugin refuses, and of each impossible example. It exits with 1 if it finds something that `audit.toml`
 /// does not accept, or if it does not finish. That file lies in the crate's folder, or for a
 /// component's file in the current folder. Many mistakes cannot be found this way.
 #[derive(Debug, Args)]
@@ -43,12 +44,12 @@ pub(crate) struct Fuzz {
     /// Why those findings are harmless. This writes them into `audit.toml`, so later runs accept them too
     #[arg(long, value_name = "TEXT", requires = "accept")]
     reason: Option<String>,
-    /// Write each region's number of free cells into `audit.toml`. A later run fails if one has grown
+    /// Write each region's number of free cells into `audit.toml`. A later run fails if one has grown.
+    /// Without --input, also remove the accepted findings that are gone
     #[arg(long)]
     save: bool,
-    /// Show the values of the cells, which are private
-    #[arg(long)]
-    reveal: bool,
+    #[command(flatten)]
+    evidence: Evidence,
     /// Stop after so many seconds for each input, and fail if the search is unfinished
     #[arg(long, value_name = "SECONDS")]
     time: Option<u64>,
@@ -88,24 +89,29 @@ struct DegreesOfFreedom {
 pub(super) async fn run(context: &Context, options: &Fuzz) -> anyhow::Result<ExitCode> {
     let folder = options.source.folder().unwrap_or(Path::new("."));
     let mut file = AuditFile::read(folder)?;
-    let (mut recorded, inputs) = open(context, options, folder).await?;
+    let (mut recorded, circuits) = open(context, options).await?;
     let (mut reports, mut freedom) = (Vec::new(), None);
-    for (params, inputs) in inputs.into_values() {
+    for (params, examples) in circuits {
         recorded.set_params(params.clone()).await?;
-        let inputs: Vec<_> = inputs
-            .iter()
-            .map(|it| recorded.check_input(it))
-            .collect::<Result<_, _>>()?;
-        let (time, reveal) = (options.time.map(Duration::from_secs), options.reveal);
         let auditor = Auditor {
             context,
             host: &recorded.host,
-            time,
-            reveal,
+            schemas: &recorded.schemas,
+            description: recorded.description(),
+            accepted: &file.accepted,
+            time: options.time.map(Duration::from_secs),
+            reveal: options.evidence.reveal,
         };
-        reports.push((params, auditor.search(&recorded.recording, &inputs).await?));
-        if let (Some(expected), [input]) = (options.free, &*inputs) {
-            freedom = Some(count(&recorded, recorded.witness(input).await?, expected).await?);
+        auditor
+            .check_layouts(&recorded.recording, &examples)
+            .await?;
+        reports.push((
+            params,
+            auditor.search(&recorded.recording, &examples).await?,
+        ));
+        if let (Some(expected), [example]) = (options.free, &*examples) {
+            freedom =
+                Some(count(&recorded, recorded.witness(&example.input).await?, expected).await?);
         }
     }
     if options.save || options.reason.is_some() {
@@ -117,6 +123,7 @@ pub(super) async fn run(context: &Context, options: &Fuzz) -> anyhow::Result<Exi
     let mut report = merged(reports.into_iter().map(|(_, report)| report));
     for finding in &mut report.findings {
         if options.reason.is_none()
+            && finding.rule != "impossible"
             && options
                 .accept
                 .iter()
@@ -127,6 +134,14 @@ pub(super) async fn run(context: &Context, options: &Fuzz) -> anyhow::Result<Exi
                 .get_or_insert_with(|| "--accept names it".to_owned());
         }
     }
+    // One input shows only some of the findings.
+    if options.input.is_none() {
+        report.notes.extend(file.accepted.unused(&report));
+    }
+    options
+        .evidence
+        .write(context, &recorded.host, &report)
+        .await?;
     let answer = Answer {
         plugin: recorded.label(),
         suspicious: !report.passes()
@@ -146,54 +161,34 @@ pub(super) async fn run(context: &Context, options: &Fuzz) -> anyhow::Result<Exi
     })
 }
 
-/// A circuit's parameters with its inputs, by the parameters' text.
-type Inputs = BTreeMap<String, (Value, Vec<Value>)>;
-
-/// Opens the plugin, and reads the given input, or else all the good examples of the folder and of the plugin.
+/// Opens the plugin, and reads the given input, or else all the examples of the folder and of the plugin.
 async fn open(
     context: &Context,
     options: &Fuzz,
-    folder: &Path,
-) -> anyhow::Result<(Recorded, Inputs)> {
-    let mut all = Vec::new();
-    if let Some(input) = &options.input {
-        all.push((
-            options.params.as_deref().map(read_json).transpose()?,
-            read_json(input)?,
-        ));
-    } else if options.source.folder().is_some() && !examples::files(folder)?.is_empty() {
-        let good = examples::read(folder)?
-            .into_iter()
-            .filter(|it| matches!(it.expect, Expectation::Proves(_)));
-        all.extend(good.map(|it| (it.params, it.input)));
-    }
-    let params = all.first().and_then(|(params, _)| params.clone());
+) -> anyhow::Result<(Recorded, Vec<(Value, Vec<Example>)>)> {
+    let mut all = match &options.input {
+        Some(file) => {
+            let params = options.params.as_deref().map(read_json).transpose()?;
+            let example = Example::good(file.display().to_string(), params, read_json(file)?);
+            vec![Example {
+                is_private: true,
+                ..example
+            }]
+        }
+        None => audit::examples_in(options.source.folder())?,
+    };
+    let params = all.first().and_then(|it| it.params.clone());
     let recorded =
         Recorded::record(context, options.source.component()?, params, Purpose::Trial).await?;
-    let description = recorded.description();
-    if options.input.is_none() && description.default_params.is_some() {
-        let own = description.input_schema["examples"]
-            .as_array()
-            .into_iter()
-            .flatten();
-        all.extend(own.map(|input| (None, input.clone())));
+    if options.input.is_none() {
+        all.extend(examples::of_plugin(recorded.description()));
     }
     ensure!(
         !all.is_empty(),
         "the plugin has no example that gives a proof: give --input FILE"
     );
-    let mut inputs = Inputs::new();
-    for (params, input) in all {
-        let params = params.or_else(|| description.default_params.clone());
-        let params = params
-            .context("the plugin has no default parameters: give each example its `params`")?;
-        inputs
-            .entry(params.to_string())
-            .or_insert((params, Vec::new()))
-            .1
-            .push(input);
-    }
-    Ok((recorded, inputs))
+    let circuits = audit::by_params(all, recorded.description())?;
+    Ok((recorded, circuits))
 }
 
 /// Writes the accepted findings and the numbers of free cells. Only `--save` replaces numbers that the file has.
@@ -203,12 +198,15 @@ fn save(options: &Fuzz, file: &mut AuditFile, reports: &[(Value, Report)]) -> an
         all.finished,
         "the search is unfinished, so audit.toml stays as it is: raise --time, or leave it out"
     );
+    if options.save && options.input.is_none() {
+        file.drop_unused(&all);
+    }
     if let Some(reason) = &options.reason {
         for words in &options.accept {
             let mut named = all
                 .findings
                 .iter()
-                .filter(|it| it.title.contains(words))
+                .filter(|it| it.title.contains(words) && it.rule != "impossible")
                 .peekable();
             ensure!(
                 named.peek().is_some(),
@@ -305,7 +303,17 @@ fn show(answer: &Answer) {
         };
         print::line(format_args!("{mark}: {finding}"));
     }
-    if report.open().any(|it| it.rule != "more_free_cells") {
+    for judgement in report.judgements() {
+        let (name, detail) = (
+            print::foreign(&judgement.example),
+            print::foreign(&judgement.detail),
+        );
+        print::line(format_args!("impossible example `{name}`: {detail}"));
+    }
+    if report
+        .open()
+        .any(|it| !["more_free_cells", "impossible"].contains(&it.rule))
+    {
         print::line(
             "To accept a harmless finding, add --accept WORDS --reason TEXT, with words of its first line.",
         );

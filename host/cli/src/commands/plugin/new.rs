@@ -42,7 +42,7 @@ pub(crate) struct New {
 }
 
 /// The crate's files; in them `__name__` is the plugin's name and `__ident__` the library's.
-const FILES: [(&str, &str); 9] = [
+const FILES: [(&str, &str); 10] = [
     (
         "Cargo.toml",
         include_str!("../../../templates/plugin/manifest.toml"),
@@ -74,6 +74,10 @@ const FILES: [(&str, &str); 9] = [
     (
         "examples/proves.json",
         include_str!("../../../templates/plugin/examples/proves.json"),
+    ),
+    (
+        "examples/impossible.json",
+        include_str!("../../../templates/plugin/examples/impossible.json"),
     ),
     (
         "examples/refused.json",

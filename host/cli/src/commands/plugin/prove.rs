@@ -7,8 +7,11 @@ use clap::Args;
 
 use super::examples;
 use super::source::Source;
+use crate::commands::recorded::Recorded;
 use crate::commands::{Context, local, read_json};
+use crate::host::failure;
 use crate::inputs::Inputs;
+use crate::workbench::Purpose;
 
 /// Prove one input on this machine, without a node.
 ///
@@ -62,14 +65,10 @@ pub(super) async fn run(context: &Context, options: &Prove) -> anyhow::Result<()
         ),
         (None, None) => bail!("give --input FILE or --example NAME"),
     };
-    let component = source.component()?;
-    local::run(
-        context,
-        component,
-        source.chain,
-        params,
-        Inputs::One(input),
-        to,
-    )
-    .await
+    let recorded = Recorded::record(context, source.component()?, params, Purpose::Real).await?;
+    if let Ok(input) = recorded.check_input(&input) {
+        let compared = recorded.host.check_layouts(&recorded.recording, &input);
+        compared.await.map_err(failure)?;
+    }
+    local::prove(context, recorded, source.chain, Inputs::One(input), to).await
 }

@@ -9,9 +9,12 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
+use aureole_audit::Verdict;
 use aureole_build::Locked;
 use aureole_client::rest::Failure;
+use aureole_ir::{FieldElement, parse_element};
 use aureole_prover::K_MAX;
+use aureole_runtime::Description;
 use aureole_worker_engine::{Problem, Proved};
 use clap::Args;
 use serde::Serialize;
@@ -21,22 +24,27 @@ use self::native::Comparison;
 use self::streams::Streams;
 use super::accumulator;
 use super::audit::AuditFile;
+use super::audit::forged::Evidence;
 use super::check::{Findings, steps};
 use super::examples::{self, Elements, Example, Expectation};
 use super::source::{self, Built, Source};
 use crate::bundle::named_public_inputs;
+use crate::commands::recorded::whole_witness;
 use crate::commands::{Context, unsatisfied};
-use crate::host::{Answer, Host, Recording, Schemas};
+use crate::host::{Answer, Host, Recording, Schemas, failure};
 use crate::workbench::Purpose;
 use crate::{print, progress};
 
 /// Try a plugin's examples: good inputs prove, bad ones are refused as expected.
 ///
 /// Examples stand in `examples/*.json` of the crate, or in `aureole-tests.json`. Each has a `name`,
-/// an `input`, perhaps `params`, and `expect`: "proves", {"proves": {NAME: ELEMENT}} or
-/// {"refused": {"code": CODE, "path": POINTER}}. They run as on a node: schemas, sandbox, witness
+/// an `input`, perhaps `params`, and `expect`: "proves", {"proves": {NAME: ELEMENT}},
+/// {"refused": {"code": CODE, "path": POINTER}} or "impossible". They run as on a node: schemas, sandbox, witness
 /// check, proof, verification. Exits 0 if all came out as expected. It also searches briefly for
 /// missing constraints, as `plugin fuzz` does, and warns of what it finds.
+///
+/// For an impossible example a solver looks for any witness, with the input and the public inputs
+/// held; `public` gives those by name. The example passes only if it is refuted.
 ///
 /// A ported crate is also built natively, and its own key and verifier must accept each proof. That
 /// runs the crate's code outside the sandbox. A public input must not depend on predictable randomness.
@@ -50,10 +58,15 @@ pub(crate) struct Test {
     /// Do not build a ported crate natively to compare its key with the plugin's
     #[arg(long)]
     no_compare: bool,
+    #[command(flatten)]
+    evidence: Evidence,
 }
 
+/// What an impossible example expects.
+const REFUTED: &str = "refuted: the constraints rule out every witness";
+
 /// What became of an example.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 struct Outcome {
     name: String,
     ok: bool,
@@ -62,6 +75,12 @@ struct Outcome {
     expected: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     what_to_do: Option<&'static str>,
+    /// Only for an impossible example.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    verdict: Option<Verdict>,
+    /// The finding of a forged example, as text. The JSON has it under `audit`.
+    #[serde(skip)]
+    cells: Option<String>,
 }
 
 /// The constraints that an example breaks.
@@ -93,8 +112,10 @@ struct Sample {
 struct Bench {
     host: Host,
     schemas: Schemas,
-    default_params: Option<Value>,
+    description: Description,
     circuits: BTreeMap<String, (Recording, Vec<Sample>)>,
+    /// The positions of the impossible examples, by their circuit.
+    impossible: BTreeMap<String, Vec<usize>>,
     /// By the position of the example.
     broken: BTreeMap<usize, Broken>,
 }
@@ -120,18 +141,31 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
     let spinner = progress::spinner(context.output, "inspecting");
     let mut bench = Bench::open(component).await?;
     let mut outcomes = Vec::with_capacity(examples.len());
-    for example in examples {
+    for example in &examples {
         spinner.set_message(example.name.clone());
-        let answer = bench.answer(&example, outcomes.len()).await;
-        outcomes.push(judge(example, answer));
+        outcomes.push(match example.expect {
+            Expectation::Impossible => bench.postpone(example, outcomes.len()).await,
+            _ => judge(example.clone(), bench.answer(example, outcomes.len()).await),
+        });
     }
+    outcomes.extend(bench.stale_examples().await);
     spinner.set_message("checking the public inputs");
     let replaceable = rebuilt.as_deref().unwrap_or(bench.host.bytes());
     let streams = Streams::open(replaceable, built.as_ref()).await?;
     let mut warnings = bench.check_public_inputs(streams, &mut outcomes).await;
     warnings.extend(built.iter().flat_map(|built| built.unsound.clone()));
     spinner.finish_and_clear();
-    let (audit, suspicions) = constraints::search(context, &bench, &file).await;
+    let (audit, suspicions) = constraints::search(
+        context,
+        &bench,
+        (&file, options.evidence.reveal),
+        &examples,
+        &mut outcomes,
+    )
+    .await;
+    if let Some(report) = &audit {
+        options.evidence.write(context, &bench.host, report).await?;
+    }
     let warnings = Vec::from_iter(warnings.into_iter().chain(suspicions));
     let key = match &built {
         None => Some(Comparison::skipped(
@@ -198,7 +232,8 @@ impl Bench {
         Ok(Self {
             host,
             schemas,
-            default_params: description.default_params,
+            description,
+            impossible: BTreeMap::new(),
             circuits: BTreeMap::new(),
             broken: BTreeMap::new(),
         })
@@ -210,6 +245,11 @@ impl Bench {
         print::line(format_args!("  {word:<7} {name}: {came_out}"));
         if let Some(expected) = &outcome.expected {
             print::line(format_args!("          expected: {expected}"));
+        }
+        // The line above has the finding's title and its claim.
+        let lines = outcome.cells.iter().flat_map(|it| it.lines().skip(1));
+        for line in lines.filter(|it| !it.starts_with("  = forged")) {
+            print::line(format_args!("        {line}"));
         }
         if let Some(cure) = outcome.what_to_do {
             print::line(format_args!("          what to do: {cure}"));
@@ -252,12 +292,12 @@ impl Bench {
         warnings
     }
 
-    /// What a node answers to an example.
-    async fn answer(&mut self, example: &Example, position: usize) -> Answer<Proof> {
+    /// Makes an example's circuit, and returns its key in [`Self::circuits`].
+    async fn circuit(&mut self, example: &Example) -> Answer<String> {
         let params = example
             .params
             .clone()
-            .or_else(|| self.default_params.clone());
+            .or_else(|| self.description.default_params.clone());
         let Some(params) = params else {
             let detail = "the plugin has no default parameters: give `params`";
             return Err(Problem::new("params.required", detail));
@@ -269,11 +309,70 @@ impl Bench {
             self.circuits
                 .insert(key.clone(), (made.recording, Vec::new()));
         }
+        Ok(key)
+    }
+
+    /// Leaves an impossible example to the search. It has failed until that refutes it.
+    async fn postpone(&mut self, example: &Example, position: usize) -> Outcome {
+        let ready = async {
+            let key = self.circuit(example).await?;
+            if let Ok(input) = self.schemas.check_input(&example.input) {
+                self.host
+                    .check_layouts(&self.circuits[&key].0, &input)
+                    .await?;
+            }
+            self.impossible.entry(key).or_default().push(position);
+            Ok(())
+        };
+        let ready = ready.await;
+        Outcome {
+            name: example.name.clone(),
+            came_out: ready.map_or_else(
+                |it| refused(&it),
+                |()| "undecided: the search failed".to_owned(),
+            ),
+            expected: Some(REFUTED.to_owned()),
+            verdict: Some(Verdict::Undecided),
+            ..Outcome::default()
+        }
+    }
+
+    /// A failure for each entry of the plugin's `EXAMPLES` that has no valid witness. Callers get these to try.
+    async fn stale_examples(&mut self) -> Vec<Outcome> {
+        let mut failures = Vec::new();
+        for example in examples::of_plugin(&self.description) {
+            let checked = async {
+                let key = self.circuit(&example).await.map_err(failure)?;
+                let (made, input) = (
+                    &self.circuits[&key].0,
+                    self.schemas.check_input(&example.input),
+                );
+                let witness = whole_witness(&self.host, made, &input.map_err(failure)?).await?;
+                anyhow::Ok(aureole_prover::check(&made.circuit, &witness)?)
+            };
+            if let Err(error) = checked.await {
+                failures.push(Outcome {
+                    name: example.name,
+                    came_out: format!("refused: {}", print::foreign(format!("{error:#}"))),
+                    what_to_do: Some(
+                        "Update the constant `EXAMPLES` of the plugin, which callers get.",
+                    ),
+                    ..Outcome::default()
+                });
+            }
+        }
+        failures
+    }
+
+    /// What a node answers to an example.
+    async fn answer(&mut self, example: &Example, position: usize) -> Answer<Proof> {
+        let key = self.circuit(example).await?;
         let Some((made, samples)) = self.circuits.get_mut(&key) else {
             return Err(Problem::new("circuit.unknown", "the circuit was not kept"));
         };
         let input = self.schemas.check_input(&example.input)?;
         self.host.check_repeatable(made, &input).await?;
+        self.host.check_layouts(made, &input).await?;
         let verified = self.host.prove(made, &input, |_| {}).await?;
         let verified = verified.map_err(|found| {
             let broken = Broken {
@@ -321,15 +420,20 @@ fn judge(example: Example, answer: Answer<Proof>) -> Outcome {
             let here = path.is_none() || *path == problem.path;
             (problem.code == *code && here, refused(&problem))
         }
-        (Expectation::Refused { .. }, Ok(proof)) => (false, proof.words),
-        (Expectation::Proves(_), Err(problem)) => (false, refused(&problem)),
+        (_, Ok(proof)) => (false, proof.words),
+        (_, Err(problem)) => (false, refused(&problem)),
     };
     let expected = (!ok).then(|| match &expect {
-        Expectation::Proves(inputs) if inputs.is_empty() => "a proof".to_owned(),
+        Expectation::Impossible => REFUTED.to_owned(),
+        Expectation::Proves(inputs) if inputs.0.is_empty() => "a proof".to_owned(),
         Expectation::Proves(inputs) => {
             let shown: Vec<String> = inputs
+                .0
                 .iter()
-                .map(|(name, elements)| format!("{name} = {}", elements.list().join(", ")))
+                .map(|(name, elements)| {
+                    let elements = Vec::from_iter(elements.iter().map(FieldElement::to_hex));
+                    format!("{name} = {}", elements.join(", "))
+                })
                 .collect();
             format!("a proof with {}", shown.join("; "))
         }
@@ -345,14 +449,21 @@ fn judge(example: Example, answer: Answer<Proof>) -> Outcome {
         came_out,
         expected,
         what_to_do,
+        ..Outcome::default()
     }
 }
 
 /// The public inputs that are not as expected, in words.
-fn differing(expected: &BTreeMap<String, Elements>, found: &PublicInputs) -> String {
+fn differing(expected: &Elements, found: &PublicInputs) -> String {
+    let read = |name| {
+        Some(Vec::from_iter(
+            found.get(name)?.iter().flat_map(|it| parse_element(it)),
+        ))
+    };
     expected
+        .0
         .iter()
-        .filter(|(name, elements)| found.get(*name) != Some(&elements.list()))
+        .filter(|(name, elements)| read(*name).as_ref() != Some(elements))
         .map(|(name, _)| match found.get(name) {
             Some(elements) => format!("; but {name} = {}", elements.join(", ")),
             None => format!("; but there is no public input `{name}`"),
@@ -364,6 +475,7 @@ fn refused(problem: &Problem) -> String {
     let place = problem
         .path
         .as_deref()
+        .filter(|path| !path.is_empty())
         .map(|path| format!(" at {path}"))
         .unwrap_or_default();
     format!("refused: {}{place}: {}", problem.code, problem.detail)
@@ -400,6 +512,8 @@ mod tests {
             (json!("proves"), proof()),
             (json!({"proves": {"product": "0x1E"}}), proof()),
             (json!({"proves": {"product": ["0x1e"]}}), proof()),
+            (json!({"proves": {"product": 30}}), proof()),
+            (json!({"proves": {"product": "30"}}), proof()),
             (json!({"refused": {"code": "input.invalid"}}), problem()),
             (
                 json!({"refused": {"code": "input.invalid", "path": "/a"}}),

@@ -26,7 +26,7 @@ pub struct Params {
 #[derive(Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Input {
-    /// The private factors, as many as the parameters say, none of them zero.
+    /// The private factors, as many as the parameters say.
     pub factors: Vec<Element<Fp>>,
 }
 
@@ -78,18 +78,14 @@ impl Plugin for ProductPlugin {
     }
 
     fn assign(params: &Params, input: Input) -> Result<(ProductCircuit, Vec<Fp>), Problem> {
+        // A check here is not a constraint: a prover that computes its witness another way skips
+        // it. Everything a proof must guarantee belongs in the circuit, as this number does.
         let wanted = params.factors as usize;
         if input.factors.len() != wanted {
             let message = format!("must have {wanted} numbers");
             return Err(Problem::new("/factors", message));
         }
         let factors: Vec<Fp> = input.factors.into_iter().map(Element::get).collect();
-        // This check only spares callers a useless proof. It is not a constraint: a prover that
-        // computes its witness another way skips it. Everything a proof must guarantee belongs in
-        // the circuit.
-        if let Some(at) = factors.iter().position(|factor| *factor == Fp::from(0)) {
-            return Err(Problem::new(format!("/factors/{at}"), "must not be zero"));
-        }
         let product = factors.iter().product();
         Ok((ProductCircuit::new(&factors), vec![product]))
     }

@@ -31,8 +31,15 @@ fn the_audit_finds_no_missing_constraint() {
     aureole_audit::audit_examples::<ProductPlugin>().unwrap();
 }
 
+// No witness satisfies the circuit, however a prover computes it.
 #[test]
-fn a_zero_is_refused_at_its_place() {
-    let refused = native::witness::<ProductPlugin>(r#"{"factors":2}"#, r#"{"factors":[7,0]}"#);
-    assert!(refused.unwrap_err().to_string().contains("/factors/1"));
+fn a_wrong_product_is_impossible() {
+    let (input, public) = (r#"{"factors":[2,3,5]}"#, r#"{"product":31}"#);
+    aureole_audit::impossible::<ProductPlugin>(r#"{"factors":3}"#, input, public).unwrap();
+}
+
+#[test]
+fn too_few_factors_are_refused_at_their_place() {
+    let refused = native::witness::<ProductPlugin>(r#"{"factors":3}"#, r#"{"factors":[7,2]}"#);
+    assert!(refused.unwrap_err().to_string().contains("/factors"));
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use aureole_audit::probe::Undetected;
-use aureole_audit::{Report, Search, SearchError};
+use aureole_audit::{Forge, Report, Search, SearchError, Witnesses};
 use aureole_ir::{Annotations, CheckedCircuit, Witness};
 use serde::{Deserialize, Serialize};
 
@@ -88,6 +88,31 @@ pub fn search(search: &Search<'_>, effort: &Effort) -> Result<Report, Unsatisfie
 
 fn search_over<F: Field>(search: &Search<'_>, effort: &Effort) -> Result<Report, Unsatisfied> {
     search.run::<F>(&effort.0).map_err(|error| refused(&error))
+}
+
+/// Adds counterexamples to a report. Each has passed [`check`](crate::check()).
+///
+/// # Errors
+/// If this build does not know the circuit's field.
+pub fn forge(
+    forge: &Forge<'_>,
+    plugin: &mut dyn Witnesses,
+    report: &mut Report,
+) -> Result<(), Unsatisfied> {
+    over_field!(forge.circuit, forge_over(forge, plugin, report))
+}
+
+fn forge_over<F: Field>(
+    forge: &Forge<'_>,
+    plugin: &mut dyn Witnesses,
+    report: &mut Report,
+) -> Result<(), Unsatisfied> {
+    forge.run::<F>(
+        plugin,
+        &|it| super::check(forge.circuit, it).is_ok(),
+        report,
+    );
+    Ok(())
 }
 
 fn refused(error: &SearchError) -> Unsatisfied {

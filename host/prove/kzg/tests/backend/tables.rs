@@ -94,6 +94,8 @@ fn an_entry_moves_with_its_reads_and_only_the_unread_one_is_free() {
     let found = report
         .findings
         .iter()
+        // The entries are `u64`s, which the circuit does not check.
+        .filter(|it| it.rule != "refused_input")
         .map(|it| (it.count, it.places[0][0].row));
     assert_eq!(Vec::from_iter(found), [(1, 3)], "{report:?}");
 }

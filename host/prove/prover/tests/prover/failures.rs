@@ -363,3 +363,61 @@ fn a_failure_names_the_cells_it_reads_and_shows_them_only_when_told() {
         "{text}"
     );
 }
+
+#[test]
+fn a_cell_that_differs_from_its_constant_is_located_in_its_own_region() {
+    /// The constant lands in row 0, beside the first region. Its cell is in the second.
+    struct WrongConstant;
+
+    impl Circuit<Fp> for WrongConstant {
+        type Config = Column<Advice>;
+        type FloorPlanner = SimpleFloorPlanner;
+
+        fn without_witnesses(&self) -> Self {
+            Self
+        }
+
+        fn configure(meta: &mut ConstraintSystem<Fp>) -> Column<Advice> {
+            let (column, constants) = (meta.advice_column(), meta.fixed_column());
+            meta.enable_equality(column);
+            meta.enable_constant(constants);
+            column
+        }
+
+        fn synthesize(
+            &self,
+            column: Column<Advice>,
+            mut layouter: impl Layouter<Fp>,
+        ) -> Result<(), Error> {
+            [("first", None), ("second", Some(Fp::zero()))]
+                .into_iter()
+                .try_for_each(|(name, constant)| {
+                    layouter.assign_region(
+                        || name,
+                        |mut region| {
+                            let cell = region.assign_advice(
+                                || "one",
+                                column,
+                                0,
+                                || Value::known(Fp::one()),
+                            )?;
+                            constant.map_or(Ok(()), |it| region.constrain_constant(cell.cell(), it))
+                        },
+                    )
+                })
+        }
+    }
+
+    let circuit = record::circuit(&WrongConstant, aureole_sdk::K::Auto, Vec::new()).unwrap();
+    let witness = record::witness(&WrongConstant, &circuit, &[]).unwrap();
+    let circuit = circuit.check(&aureole_ir::Limits::default()).unwrap();
+    let failures = diagnose(
+        &circuit,
+        &record::annotations(&WrongConstant).unwrap(),
+        &witness,
+    );
+    let regions = failures
+        .iter()
+        .map(|it| it.region.as_ref().map(|it| &*it.name));
+    assert_eq!(Vec::from_iter(regions), [Some("second")]);
+}

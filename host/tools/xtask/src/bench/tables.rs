@@ -54,7 +54,9 @@ pub(super) enum Table {
     Sandbox,
     /// A first and a warm task of a large circuit, compared with upstream halo2
     Task,
-    /// How many dropped constraints `aureole plugin fuzz` reports, its false alarms, and its time
+    /// How many imitations of published bugs `aureole plugin fuzz` finds, and the time of a verdict
+    Bugs,
+    /// `bugs`, and then how many dropped constraints the rules report, their false alarms, and their time
     Mutants {
         /// Chooses the constraints
         #[arg(long, default_value_t = 1)]
@@ -69,7 +71,7 @@ pub(super) enum Table {
 
 impl Table {
     /// `midnight` comes before `browser`, which uses its keys.
-    pub(super) fn all() -> [Self; 12] {
+    pub(super) fn all() -> [Self; 13] {
         let midnight = Self::Midnight {
             rounds: MIDNIGHT_ROUNDS,
             circuits: Vec::new(),
@@ -88,6 +90,7 @@ impl Table {
             },
             Self::Sandbox,
             Self::Task,
+            Self::Bugs,
             Self::Mutants { seed: 1 },
             large,
         ]
@@ -96,6 +99,9 @@ impl Table {
     /// Builds and measures. `setup` is the ceremony's file for `member-evm`.
     pub(super) fn run(&self, workspace: &Path, setup: Option<&Path>) -> anyhow::Result<()> {
         let stamp = Stamp::now(workspace);
+        if let Self::Mutants { .. } = self {
+            Self::Bugs.run(workspace, setup)?;
+        }
         let (table, line) = super::printed(&mut self.program(workspace, setup)?)?;
         if let Self::Midnight { circuits: only, .. } | Self::Large { rows: only } = self
             && !only.is_empty()
@@ -121,6 +127,7 @@ impl Table {
             Self::Verify { .. } => ("verify", "docs/verifying-on-a-node.md", targets::VERIFY),
             Self::Sandbox => ("sandbox", provers::PAGE, targets::SANDBOX),
             Self::Task => ("task", provers::PAGE, targets::TASK),
+            Self::Bugs => ("bugs", "docs/audit.md", targets::BUGS),
             Self::Mutants { .. } => ("mutants", "docs/audit.md", targets::MUTANTS),
             Self::Large { .. } => ("large", provers::PAGE, &[]),
         }
@@ -163,6 +170,15 @@ impl Table {
             Self::Browser => browser::program(workspace, setup)?,
             Self::OrdinaryPage => browser::ordinary_page(workspace, setup)?,
             Self::Sandbox | Self::Task => large(&[self.place().0.to_owned()])?,
+            Self::Bugs => {
+                shell::run(shell::cargo(workspace).args([
+                    "build",
+                    "--workspace",
+                    "--bin",
+                    "aureole-bugs",
+                ]))?;
+                command("target/debug/aureole-bugs", &[], &[])
+            }
             Self::Mutants { seed } => {
                 super::build_peers(workspace)?;
                 command(super::PEERS, &["mutants", &seed.to_string()], &[])

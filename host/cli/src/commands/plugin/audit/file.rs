@@ -61,9 +61,34 @@ impl AuditFile {
         }
         for entry in entries.iter_mut().filter(|entry| is_same(entry)) {
             entry["places"] = value(finding.count.cast_signed());
+            if finding.forgery().is_some() {
+                entry["forged"] = value(true);
+            }
             entry["reason"] = value(reason);
         }
         Ok(())
+    }
+
+    /// Lowers each entry to the places that a search of all examples has found, and removes those without any.
+    pub(crate) fn drop_unused(&mut self, report: &Report) {
+        let entries = self.document.get_mut("accepted");
+        let Some(entries) = entries.and_then(Item::as_array_of_tables_mut) else {
+            return;
+        };
+        let found = |entry: &Table| {
+            let text = |key| entry.get(key).and_then(Item::as_str).unwrap_or("");
+            let mut findings = report.findings.iter();
+            let finding =
+                findings.find(|it| it.key() == (text("rule"), text("region"), text("gate")));
+            finding.map(|it| it.count.cast_signed())
+        };
+        entries.retain(|entry| found(entry).is_some());
+        for entry in entries.iter_mut() {
+            if let Some(places) = found(entry).filter(|it| Some(*it) < entry["places"].as_integer())
+            {
+                entry["places"] = value(places);
+            }
+        }
     }
 
     /// Records the free cells of the circuit with these parameters.

@@ -1,37 +1,47 @@
-//! A short search for missing constraints in each example that gave a proof. It only warns.
+//! A short search for missing constraints in each example that gave a proof, which only warns, and the verdicts on the
+//! impossible examples.
 
-use std::time::Duration;
+use aureole_audit::{Report, Verdict};
 
-use aureole_audit::Report;
-
-use super::Bench;
+use super::{Bench, Outcome};
 use crate::commands::Context;
-use crate::commands::plugin::audit::{AuditFile, Auditor, merged};
+use crate::commands::plugin::audit::{AuditFile, Auditor, SHORT_TIME, merged};
+use crate::commands::plugin::examples::{self, Example};
+use crate::print;
 
-/// The time for each example. It suffices for a million cells, and an author runs the test after each edit.
-const TIME: Duration = Duration::from_secs(5);
-
-/// The report for all examples, if one gave a proof, and its warnings.
+/// The report for all examples, if there was one to search, and its warnings.
 pub(super) async fn search(
     context: &Context,
     bench: &Bench,
-    file: &AuditFile,
+    (file, reveal): (&AuditFile, bool),
+    examples: &[Example],
+    outcomes: &mut [Outcome],
 ) -> (Option<Report>, Vec<String>) {
     let auditor = Auditor {
         context,
         host: &bench.host,
-        time: Some(TIME),
-        reveal: false,
+        schemas: &bench.schemas,
+        description: &bench.description,
+        accepted: &file.accepted,
+        time: Some(SHORT_TIME),
+        reveal,
     };
     let (mut reports, mut warnings) = (Vec::new(), Vec::new());
-    for (recording, samples) in bench
-        .circuits
-        .values()
-        .filter(|(_, samples)| !samples.is_empty())
-    {
-        let inputs = Vec::from_iter(samples.iter().map(|sample| sample.input.clone()));
+    for (key, (recording, samples)) in &bench.circuits {
+        let impossible = bench.impossible.get(key).map_or(&[][..], Vec::as_slice);
+        let positions = samples.iter().map(|it| &it.example).chain(impossible);
+        let mut searched = Vec::from_iter(positions.map(|at| examples[*at].clone()));
+        if searched.is_empty() {
+            continue;
+        }
+        // An input that the plugin refuses takes its cells from a good one.
+        if samples.is_empty()
+            && Some(&recording.params) == bench.description.default_params.as_ref()
+        {
+            searched.extend(examples::of_plugin(&bench.description));
+        }
         let mut report = auditor
-            .search(recording, &inputs)
+            .search(recording, &searched)
             .await
             .unwrap_or_else(|error| {
                 warnings.push(format!(
@@ -40,15 +50,25 @@ pub(super) async fn search(
                 Report::default()
             });
         file.accepted.apply(&recording.params, &mut report);
+        let mut forged = report.findings.iter().filter(|it| it.rule == "impossible");
+        for (at, judgement) in impossible.iter().zip(report.judgements()) {
+            let outcome = &mut outcomes[*at];
+            (outcome.verdict, outcome.came_out) =
+                (Some(judgement.verdict), print::foreign(&judgement.detail));
+            match judgement.verdict {
+                Verdict::Refuted => (outcome.ok, outcome.expected) = (true, None),
+                Verdict::Forged => outcome.cells = forged.next().map(ToString::to_string),
+                _ => {}
+            }
+        }
         reports.push(report);
     }
     let report = (!reports.is_empty()).then(|| merged(reports));
-    warnings.extend(
-        report
-            .iter()
-            .flat_map(Report::open)
-            .map(ToString::to_string),
-    );
+    if let Some(report) = &report {
+        let open = report.open().filter(|it| it.rule != "impossible");
+        warnings.extend(open.map(ToString::to_string));
+        warnings.extend(file.accepted.unused(report).iter().map(print::foreign));
+    }
     if report.as_ref().is_some_and(|report| !report.finished) {
         warnings.push("the search for missing constraints is unfinished: `aureole plugin fuzz` runs it to the end".to_owned());
     }
@@ -58,6 +78,9 @@ pub(super) async fn search(
 /// What the test's last line adds about the search.
 pub(super) fn summary(report: &Report) -> &'static str {
     match report.open().next() {
+        _ if report.open().any(|it| it.rule == "impossible") => {
+            ", and a proof can be forged: --forge DIR writes it"
+        }
         Some(_) => {
             ", but the circuit may lack a constraint: mend it, or accept the warning with `aureole plugin fuzz`"
         }

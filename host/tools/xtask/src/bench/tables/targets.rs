@@ -291,6 +291,44 @@ pub(super) const TASK: &[Promise] = &[promise(
     Target::AtMost(0.5),
 )];
 
+pub(super) const BUGS: &[Promise] = &[
+    promise(
+        "bugs",
+        "/tuned",
+        "bugs found, of the 15 used for tuning",
+        Way::Alone,
+        Target::AtLeast(14.0),
+    ),
+    promise(
+        "bugs",
+        "/later",
+        "bugs found, of the 15 imitated afterwards",
+        Way::Alone,
+        Target::AtLeast(13.0),
+    ),
+    promise(
+        "bugs",
+        "/blamed",
+        "mended twins that are blamed, of 30",
+        Way::Alone,
+        Target::AtMost(1.0),
+    ),
+    promise(
+        "bugs",
+        "/small",
+        "seconds for a verdict at 10,000 cells",
+        Way::Alone,
+        Target::AtMost(2.0),
+    ),
+    promise(
+        "bugs",
+        "/large",
+        "the same at 100,000 cells",
+        Way::Alone,
+        Target::AtMost(20.0),
+    ),
+];
+
 pub(super) const MUTANTS: &[Promise] = &[
     promise(
         "mutants",

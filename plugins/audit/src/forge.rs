@@ -1,0 +1,321 @@
+//! Searches for counterexamples: witnesses that the circuit accepts, and that prove something false.
+//!
+//! ```text
+//!   document ──▶ survey ──▶ holders ──▶ questions ──▶ counterexample
+//!   the input's  the plugin's  the cells of   the solver     checked, and
+//!   numbers      witnesses     the input                     put into words
+//! ```
+
+mod changes;
+mod counterexample;
+mod document;
+mod holders;
+mod questions;
+mod survey;
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+
+use aureole_ir::{Annotations, CheckedCircuit, FieldElement, Witness};
+
+pub use self::counterexample::Forgery;
+pub use self::document::Document;
+use self::holders::{Holders, Names};
+use self::survey::Survey;
+use crate::cells::{Cells, Field, public_cells};
+use crate::effort::{Effort, Stop};
+use crate::solver::{Halt, Model, Solver};
+use crate::{Report, Search};
+
+/// The most advice cells of a circuit that is searched. The solver needs about 300 bytes for each.
+const CELLS_MAX: u64 = 1 << 21;
+
+/// A plugin with fixed parameters, as the search calls it.
+pub trait Witnesses {
+    /// The witness for an input in JSON, or `None` if the plugin refuses it or panics.
+    ///
+    /// # Errors
+    /// If the plugin could not be run.
+    fn witness(&mut self, input: &str) -> Result<Option<Witness>, String>;
+
+    /// The author's name for each pair of advice column and row. The list may be empty.
+    fn cell_names(&mut self, cells: &[(u32, u32)]) -> Vec<String>;
+}
+
+/// An input that has a proof, or that must have none.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Example {
+    /// What reports call it.
+    pub name: String,
+    /// The input.
+    pub input: Document,
+    /// If the example must be impossible: the public inputs that it gives, by name.
+    pub impossible: Option<BTreeMap<String, Vec<FieldElement>>>,
+    /// Whether the input may be a real secret. A forged public input can repeat it, so reports then show no value.
+    pub is_private: bool,
+}
+
+/// What the search says of an example that must be impossible.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(
+    feature = "findings",
+    derive(serde::Serialize),
+    serde(rename_all = "snake_case")
+)]
+#[non_exhaustive]
+pub enum Verdict {
+    /// A witness satisfies the circuit.
+    Forged,
+    /// The constraints rule out every witness.
+    Refuted,
+    /// Neither was shown.
+    Undecided,
+}
+
+/// The verdict on one example that must be impossible.
+#[derive(Clone, Debug)]
+#[cfg_attr(feature = "findings", derive(serde::Serialize))]
+#[non_exhaustive]
+pub struct Judgement {
+    /// The example's name.
+    pub example: String,
+    /// The verdict.
+    pub verdict: Verdict,
+    /// The verdict with its reason, in one line.
+    pub detail: String,
+}
+
+/// A search for counterexamples in one circuit.
+#[derive(Clone, Copy)]
+#[non_exhaustive]
+pub struct Forge<'a> {
+    /// The circuit.
+    pub circuit: &'a CheckedCircuit,
+    /// Its regions.
+    pub annotations: &'a Annotations,
+    /// Its parameters as JSON, for reports.
+    pub params: &'a str,
+    /// The examples with these parameters.
+    pub examples: &'a [Example],
+    /// For JSON pointers into the input, the names of the cells or public inputs that hold that part.
+    pub input_cells: &'a [(String, Vec<String>)],
+    /// Whether findings have their cells' values, which are private.
+    pub reveal: bool,
+    /// The time for each example. Without it only the solver's limit of steps ends the search.
+    pub time: Option<Duration>,
+}
+
+/// Why an example has no answer, in words.
+struct Undecided(String);
+
+/// What all examples of one circuit share.
+struct Context<'a, F> {
+    forge: &'a Forge<'a>,
+    /// The table without a witness.
+    cells: Cells<F>,
+    /// The class of each public value, with the name of its public input.
+    publics: Vec<(usize, &'a str)>,
+    /// Made when the first example needs it.
+    model: OnceCell<Model<F>>,
+    names: OnceCell<Names>,
+    check: &'a dyn Fn(&Witness) -> bool,
+}
+
+// === impl Example ===
+
+impl Example {
+    /// An example that has a proof, and is no secret.
+    #[must_use]
+    pub fn new(name: String, input: Document) -> Self {
+        Self {
+            name,
+            input,
+            impossible: None,
+            is_private: false,
+        }
+    }
+}
+
+// === impl Forge ===
+
+impl<'a> Forge<'a> {
+    /// A search without a time limit, which shows no private value.
+    #[must_use]
+    pub fn new(
+        circuit: &'a CheckedCircuit,
+        annotations: &'a Annotations,
+        params: &'a str,
+        examples: &'a [Example],
+    ) -> Self {
+        Self {
+            circuit,
+            annotations,
+            params,
+            examples,
+            input_cells: &[],
+            reveal: false,
+            time: None,
+        }
+    }
+
+    /// Adds counterexamples, verdicts and notes to a report. `F` is the circuit's field. A counterexample must pass
+    /// this crate's check of the constraints, and also `check`.
+    pub fn run<F: Field>(
+        &self,
+        plugin: &mut dyn Witnesses,
+        check: &dyn Fn(&Witness) -> bool,
+        report: &mut Report,
+    ) {
+        let context = Context::<F>::new(self, check);
+        let context = || context.as_ref().map_err(|it| Undecided(it.0.clone()));
+        let effort = || self.time.map_or_else(Effort::unbounded, Effort::within);
+        // An impossible input that the plugin refuses has no witness. It takes the cells of a good one.
+        let mut known = Vec::new();
+        for example in self.examples.iter().filter(|it| it.impossible.is_none()) {
+            let searched =
+                context().and_then(|it| it.search(example, plugin, &effort(), &mut known, report));
+            if let Err(Undecided(reason)) = searched {
+                let name = &example.name;
+                report.notes.push(format!(
+                    "the search for a forged proof is undecided for `{name}`: {reason}"
+                ));
+            }
+        }
+        for example in self.examples.iter().filter(|it| it.impossible.is_some()) {
+            let judged = context().and_then(|it| it.judge(example, plugin, &effort(), &known));
+            let (verdict, detail) = match judged {
+                Ok(None) => (
+                    Verdict::Refuted,
+                    "refuted: no witness satisfies the circuit".to_owned(),
+                ),
+                Err(Undecided(reason)) => (Verdict::Undecided, format!("undecided: {reason}")),
+                Ok(Some(finding)) => {
+                    let detail =
+                        format!("forged: {}", finding.forgery().map_or("", Forgery::claim));
+                    report.findings.push(finding);
+                    (Verdict::Forged, detail)
+                }
+            };
+            let example = example.name.clone();
+            report.judgements.push(Judgement {
+                example,
+                verdict,
+                detail,
+            });
+        }
+    }
+
+    /// The search around a witness, which checks it and describes its cells.
+    fn around(&self, witness: &'a Witness) -> Search<'a> {
+        Search {
+            reveal: self.reveal,
+            ..Search::new(self.circuit, self.annotations, witness)
+        }
+    }
+}
+
+// The examples are private.
+impl fmt::Debug for Forge<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Forge").finish_non_exhaustive()
+    }
+}
+
+// === impl Context ===
+
+impl<'a, F: Field> Context<'a, F> {
+    fn new(forge: &'a Forge<'a>, check: &'a dyn Fn(&Witness) -> bool) -> Result<Self, Undecided> {
+        let shape = forge.circuit.shape();
+        let count = u64::from(shape.advice_columns) * u64::from(shape.rows);
+        if count > CELLS_MAX {
+            return Err(Undecided(format!(
+                "the circuit has {count} advice cells, and the solver takes {CELLS_MAX}: use smaller parameters"
+            )));
+        }
+        let empty = Witness {
+            advice_rows: vec![0; shape.advice_columns as usize],
+            ..Witness::default()
+        };
+        let cells: Cells<F> = forge.around(&empty).cells(&Effort::unbounded())?;
+        let publics = public_cells(forge.circuit.circuit());
+        let publics = publics
+            .map(|(cell, name)| (cells.class_of(cell), name))
+            .collect();
+        Ok(Self {
+            forge,
+            cells,
+            publics,
+            model: OnceCell::new(),
+            names: OnceCell::new(),
+            check,
+        })
+    }
+
+    fn solver<'b>(&'b self, effort: &'b Effort) -> Result<Solver<'b, F>, Undecided> {
+        let model = match self.model.get() {
+            Some(model) => model,
+            None => {
+                let (circuit, rows) = (
+                    self.forge.circuit.circuit(),
+                    self.forge.circuit.shape().rows_usable,
+                );
+                let model = Model::new(&circuit.constraint_system, &self.cells, rows, effort)?;
+                self.model.get_or_init(|| model)
+            }
+        };
+        Ok(Solver::new(model, effort)?)
+    }
+
+    /// Whether a witness passes both checks of the constraints.
+    fn accepts(&self, witness: &Witness) -> bool {
+        let equations = self
+            .forge
+            .around(witness)
+            .equations::<F>(&Effort::unbounded());
+        equations.is_ok_and(|it| it.is_some()) && (self.check)(witness)
+    }
+
+    /// Asks both questions about an example that has a proof.
+    fn search(
+        &self,
+        example: &Example,
+        plugin: &mut dyn Witnesses,
+        effort: &Effort,
+        known: &mut Vec<(Survey<F>, Holders)>,
+        report: &mut Report,
+    ) -> Result<(), Undecided> {
+        let witness = plugin
+            .witness(&example.input.to_json())
+            .map_err(Undecided)?;
+        let witness = witness.ok_or_else(|| Undecided("the plugin refuses it".to_owned()))?;
+        let (mut survey, holders) = self.locate(example, &witness, plugin, effort)?;
+        let asked = match holders.unknown() {
+            Some(unknown) => Err(unknown),
+            None => self.ask(example, &survey, &holders, effort, report),
+        };
+        survey.trials = Vec::new();
+        known.push((survey, holders));
+        asked
+    }
+}
+
+impl From<Halt> for Undecided {
+    fn from(halt: Halt) -> Self {
+        Self(match halt {
+            Halt::Conflict => "no witness satisfies the circuit, whatever the input is".to_owned(),
+            Halt::Limit => "the solver reached its limit of steps or time".to_owned(),
+        })
+    }
+}
+
+impl From<Stop> for Undecided {
+    fn from(stop: Stop) -> Self {
+        match stop {
+            Stop::Unfinished => Halt::Limit.into(),
+            Stop::Missing(what) => Self(format!("{what} is missing")),
+        }
+    }
+}

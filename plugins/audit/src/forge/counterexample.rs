@@ -1,0 +1,192 @@
+//! Checks a solution against the circuit, and puts it into words.
+
+use aureole_ir::{FieldElement, Witness};
+
+use super::changes::Change;
+use super::survey::Survey;
+use super::{Context, Example};
+use crate::cells::{CONSTANT, Field};
+use crate::solver::Wide;
+use crate::{Finding, FoundCell};
+
+/// The differing cells that a finding names. The later ones usually follow from the first.
+const CELLS_SHOWN: usize = 3;
+
+/// The public values that a claim names, so that it fits a line or two.
+const VALUES_SHOWN: usize = 4;
+
+/// A number with more bits is written in hexadecimal, since it is probably a hash.
+const DECIMAL_BITS: u32 = 128;
+
+/// A witness that satisfies the circuit, and the false claim that a proof of it makes.
+#[derive(Clone, Debug)]
+#[cfg_attr(feature = "findings", derive(serde::Serialize))]
+pub struct Forgery {
+    claim: String,
+    #[cfg_attr(feature = "findings", serde(skip))]
+    witness: Witness,
+}
+
+pub(super) enum Kind {
+    SecondResult,
+    RefusedInput {
+        /// The pointer of the first changed number, with `#` for each index.
+        field: String,
+        /// Whether a changed number is negative or exceeds 64 bits.
+        is_large: bool,
+    },
+    Impossible,
+}
+
+pub(super) struct Counterexample<'a, F> {
+    pub(super) kind: Kind,
+    /// How its input differs from the example's.
+    pub(super) change: Option<&'a Change<F>>,
+    pub(super) values: Vec<F>,
+    /// The plugin's witness that it is compared with.
+    pub(super) honest: &'a [F],
+}
+
+// === impl Forgery ===
+
+impl Forgery {
+    /// What a proof of the witness claims.
+    #[must_use]
+    pub fn claim(&self) -> &str {
+        &self.claim
+    }
+
+    /// The witness. It has the example's private values.
+    #[must_use]
+    pub fn witness(&self) -> &Witness {
+        &self.witness
+    }
+}
+
+// === impl Context ===
+
+impl<F: Field> Context<'_, F> {
+    /// The finding, unless the constraint check refuses the witness.
+    pub(super) fn finding(
+        &self,
+        example: &Example,
+        survey: &Survey<F>,
+        found: &Counterexample<'_, F>,
+    ) -> Option<Finding> {
+        let (circuit, classes) = (self.forge.circuit, &self.cells.classes);
+        let witness = self.cells.witness(
+            circuit.circuit(),
+            &found.values,
+            circuit.shape().rows_usable,
+        );
+        if !self.accepts(&witness) {
+            return None;
+        }
+        let search = self.forge.around(&witness);
+        let differing = Vec::from_iter(
+            (1..classes.len())
+                .filter(|it| found.values[*it] != found.honest[*it])
+                .take(CELLS_SHOWN),
+        );
+        let describe =
+            |it: &usize| search.describe_value(&self.cells, classes[*it].cell, found.values[*it]);
+        let cells = Vec::from_iter(differing.iter().map(describe));
+        let first = cells.first().map(FoundCell::to_string).unwrap_or_default();
+        let input = found.change.map_or_else(
+            || "the example's input".to_owned(),
+            |change| {
+                let pointers = change
+                    .values
+                    .iter()
+                    .take(2)
+                    .map(|it| &survey.input.leaves[it.0].pointer);
+                let words = pointers
+                    .zip(["{0}", "{1}"])
+                    .fold(change.words.to_owned(), |words, (pointer, place)| {
+                        words.replace(place, &format!("`{pointer}`"))
+                    });
+                format!("an input with {words}")
+            },
+        );
+        let public = self.public_values(found, self.forge.reveal || !example.is_private);
+        let mut finding = match &found.kind {
+            Kind::SecondResult => Finding {
+                rule: "second_result",
+                region: search.gadget(differing.first().and_then(|it| classes[*it].region)),
+                title: format!("{first} can take another value, which gives a second result"),
+                why: "with the input held, the constraints leave the prover a choice that changes a public input".to_owned(),
+                cure: "add the gate, range check or copy that leaves the first of these cells only one value",
+                ..Finding::default()
+            },
+            Kind::RefusedInput { field, is_large } => Finding {
+                rule: "refused_input",
+                region: field.clone(),
+                gate: if *is_large { "beyond 64 bits" } else { "" }.to_owned(),
+                title: format!("the plugin refuses {input}, but the circuit accepts it"),
+                why: "a prover can skip the plugin's checks, its types and its way to compute the witness".to_owned(),
+                cure: "if a proof must rule this input out, add a constraint that does; otherwise accept the finding",
+                ..Finding::default()
+            },
+            Kind::Impossible => Finding {
+                rule: "impossible",
+                region: example.name.clone(),
+                title: format!("the impossible example `{}` has a forged proof", example.name),
+                why: match cells.is_empty() {
+                    true => "the plugin's own witness satisfies the circuit",
+                    false => "these cells differ from the plugin's witness, and all constraints hold",
+                }
+                .to_owned(),
+                cure: "add the gate, range check or copy that rules the example out",
+                ..Finding::default()
+            },
+        };
+        let claim = format!("a proof for {input} verifies{public}");
+        finding.count = 1;
+        finding.places.extend((!cells.is_empty()).then_some(cells));
+        finding.forgery = Some(Forgery { claim, witness });
+        finding.set_example(&example.name, self.forge.params);
+        Some(finding)
+    }
+
+    /// The public values that differ from the plugin's, or else the first ones.
+    fn public_values(&self, found: &Counterexample<'_, F>, are_shown: bool) -> String {
+        let mut named = Vec::new();
+        for values in self.publics.chunk_by(|a, b| a.1 == b.1) {
+            named.extend(
+                values
+                    .iter()
+                    .enumerate()
+                    .map(|(at, (class, name))| match values.len() {
+                        1 => (*class, (*name).to_owned()),
+                        _ => (*class, format!("{name}[{at}]")),
+                    }),
+            );
+        }
+        named.retain(|it| it.0 != CONSTANT);
+        let differs = |class: usize| found.values[class] != found.honest[class];
+        if named.iter().any(|it| differs(it.0)) || !are_shown {
+            named.retain(|it| differs(it.0));
+        }
+        let words = named.iter().take(VALUES_SHOWN).map(|(class, name)| {
+            let [forged, honest] = [found.values[*class], found.honest[*class]].map(number);
+            match found.kind {
+                _ if !are_shown => format!("another {name}"),
+                Kind::SecondResult => format!("{name} = {forged} in place of {honest}"),
+                _ => format!("{name} = {forged}"),
+            }
+        });
+        let more = (named.len() > VALUES_SHOWN).then(|| "...".to_owned());
+        match Vec::from_iter(words.chain(more)).join(", ") {
+            words if words.is_empty() => words,
+            words => format!(" with {words}"),
+        }
+    }
+}
+
+fn number<F: Field>(value: F) -> String {
+    match Wide::signed(value) {
+        (magnitude, _) if magnitude.bits() > DECIMAL_BITS => FieldElement(value.to_repr()).to_hex(),
+        (magnitude, true) => format!("-{magnitude}"),
+        (magnitude, false) => magnitude.to_string(),
+    }
+}
