@@ -11,7 +11,7 @@ const EXACT_MAX: f64 = 4.0;
 /// How far a chain may move from its start: four products of limbs, and all slack.
 const CHAIN_MAX: f64 = 1.0 + 1024.0 * SLACK;
 
-/// A chain never falls below 2, so it is rounded to a multiple of 1 / B.
+/// A chain never falls below 2 in size, so it is rounded to a multiple of 1 / B.
 const CHAIN_START: f64 = 2.0 + CHAIN_MAX;
 
 /// Multiples of 1 / B, each at most `bound` in size.
@@ -21,7 +21,7 @@ pub(super) struct Bounded<R> {
     pub(super) bound: f64,
 }
 
-/// A column of a product, which is `high + (chain - CHAIN_START) + low`.
+/// A column of a product, which is `high + (chain + opposite) + low`.
 ///
 /// The chain rounds each product to a multiple of 1 / B, which belongs to the next column. A second multiply-add gives
 /// exactly what the rounding lost, which is a multiple of 1 / B^2.
@@ -30,6 +30,10 @@ pub(super) struct Sum<R> {
     chain: R,
     /// Of the chain's distance from its start.
     chain_bound: f64,
+    /// A chain with the other sign, which changes places with the first when that is full. Their starts cancel, so
+    /// one addition gives the sum of both.
+    opposite: R,
+    opposite_bound: f64,
     low: R,
     /// Of `low` times B.
     pub(super) low_bound: f64,
@@ -79,6 +83,8 @@ impl<R: Register> Sum<R> {
             high: Bounded::zero(),
             chain: R::double(CHAIN_START),
             chain_bound: 0.0,
+            opposite: R::double(-CHAIN_START),
+            opposite_bound: 0.0,
             low: R::double(-0.0),
             low_bound: 0.0,
         }
@@ -91,7 +97,12 @@ impl<R: Register> Sum<R> {
             return;
         }
         if self.chain_bound + size > 1.0 + (CHAIN_MAX - 1.0) / 2.0 {
-            self.high = self.take_high();
+            if self.opposite_bound == 0.0 {
+                (self.chain, self.opposite) = (self.opposite, self.chain);
+                (self.chain_bound, self.opposite_bound) = (0.0, self.chain_bound);
+            } else {
+                self.high = self.take_high();
+            }
         }
         if self.low_bound + Self::loss(self.chain_bound + size) > EXACT_MAX {
             self.carry_low();
@@ -134,11 +145,12 @@ impl<R: Register> Sum<R> {
         let mut high = self.high;
         if self.chain_bound > 0.0 {
             high = high.plus(Bounded::new(
-                self.chain.fsub(R::double(CHAIN_START)),
-                self.chain_bound,
+                self.chain.fadd(self.opposite),
+                self.chain_bound + self.opposite_bound,
             ));
         }
         (self.high, self.chain, self.chain_bound) = (Bounded::zero(), R::double(CHAIN_START), 0.0);
+        (self.opposite, self.opposite_bound) = (R::double(-CHAIN_START), 0.0);
         high
     }
 

@@ -2,7 +2,7 @@
 
 use std::array::from_fn;
 
-use super::{super::ymm::TwoYmm, *};
+use super::{super::ymm::TwoYmm, product::SPARSE_FOLDED_MAX, *};
 use crate::{
     Arithmetic, Field,
     lanes::{
@@ -58,6 +58,41 @@ fn a_sum_reaches_the_bounds_of_both_its_parts_and_stays_exact() {
         }
     }
     assert!(lowest_gap.iter().all(|gap| *gap < 1e-9), "{lowest_gap:?}");
+}
+
+/// Sums Pasta's fullest column: ten products of limbs, and three folds of limbs of about `size`, with all signs.
+fn folds_are_exact<F: Field>(size: f64) {
+    let limb = |digits: i64, bound| Bounded::new(TwoYmm::double(digits as f64 / B), bound);
+    let weights = &Fma::<F, TwoYmm>::FOLDS[6][1..4];
+    for pattern in 0..1_i64 << 10 {
+        let (mut sum, mut exact) = (Sum::new(), 0);
+        let signed = |digits: i64, bit: usize| digits * (1 - 2 * (pattern >> bit & 1));
+        for _ in 0..10 {
+            let (a, b) = (signed(1 << 50, 3), (1 << 50) + (pattern >> 4 & 3));
+            sum.add_product(limb(a, LIMB_MAX), limb(b, LIMB_MAX));
+            exact += i128::from(a) * i128::from(b);
+        }
+        for (index, weight) in weights.iter().enumerate() {
+            let folded = signed((size * B) as i64 - (pattern >> 6), index);
+            sum.add_product(limb(folded, size), Bounded::constant(*weight));
+            exact += i128::from(folded) * (weight * B) as i128;
+        }
+        let parts = [sum.take_high(), sum.take_low(Bounded::zero())];
+        let [high, low] = parts.map(|part| (lanes_of(part.value)[0] * B) as i128);
+        assert_eq!((high << BITS) + low, exact, "pattern {pattern}");
+    }
+}
+
+#[test]
+fn the_largest_limbs_that_pasta_folds_without_a_carry_give_exact_sums() {
+    folds_are_exact::<pasta_curves::Fp>(SPARSE_FOLDED_MAX);
+    folds_are_exact::<pasta_curves::Fq>(SPARSE_FOLDED_MAX);
+}
+
+#[test]
+#[should_panic(expected = "CHAIN_MAX")]
+fn a_slightly_larger_limb_does_not_fit_a_chain() {
+    folds_are_exact::<pasta_curves::Fp>(SPARSE_FOLDED_MAX + 0.06);
 }
 
 /// The elements of a vector, from its limbs alone. They must be those of a reduced one, or `times` as large at the top.
