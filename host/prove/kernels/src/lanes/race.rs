@@ -11,8 +11,8 @@ use std::{
 use super::{AnyVector, Arithmetic, LANES, Lanes, each_lane};
 use crate::{Coordinate, Field, curve::Adder, curve::Points};
 
-/// The runs of each arithmetic. The fastest counts, so a cold cache or a preemption changes nothing.
-const RUNS: usize = 5;
+/// The rounds of a race. The majority counts, so a cold cache or a preemption changes nothing.
+const ROUNDS: usize = 31;
 
 /// The vectors of points that one run adds. They take some microseconds, which is a hundred ticks of a phone's clock.
 const ADDITIONS: usize = 16;
@@ -134,13 +134,23 @@ fn wins_in<F: Coordinate>(both: [Arithmetic; 2]) -> bool {
     })
 }
 
-/// The two sides take turns, so that a change of the clock rate meets both.
+/// Each round compares two runs that follow each other. A core's speed changes with its clock rate and with its other
+/// hyper-thread, by more than the arithmetics differ. So the fastest runs of the whole race would not be comparable.
 fn first_wins(mut time: impl FnMut(usize) -> Duration) -> bool {
-    let mut least = [Duration::MAX; 2];
-    for side in (0..2 * RUNS).map(|run| run % 2) {
-        least[side] = least[side].min(time(side));
-    }
-    least[0] < least[1]
+    let won = (0..ROUNDS).filter(|round| deeper(*round, &mut || time(0) < time(1)));
+    won.count() > ROUNDS / 2
+}
+
+/// Runs a round so many steps further down the stack. A few positions of the stack slow one side in every run, and a
+/// process starts at a random one.
+#[inline(never)]
+fn deeper(steps: usize, round: &mut dyn FnMut() -> bool) -> bool {
+    let step = [0_u8; 128];
+    black_box(&step);
+    black_box(match steps {
+        0 => round(),
+        _ => deeper(steps - 1, round),
+    })
 }
 
 #[cfg(test)]
@@ -150,12 +160,25 @@ mod tests {
     #[test]
     fn the_faster_arithmetic_wins_whichever_run_is_preempted() {
         for (times, expected) in [([9, 10], true), ([10, 9], false), ([0, 0], false)] {
-            for preempted in 0..2 * RUNS {
+            for preempted in 0..2 * ROUNDS {
                 let mut runs = 0..;
                 let time = |side: usize| {
                     Duration::from_micros(
                         times[side] + 4000 * u64::from(runs.next() == Some(preempted)),
                     )
+                };
+                assert_eq!(first_wins(time), expected);
+            }
+        }
+    }
+
+    #[test]
+    fn the_faster_arithmetic_wins_whichever_run_has_its_core_to_itself() {
+        for (times, expected) in [([9, 10], true), ([10, 9], false)] {
+            for lucky in 0..2 * ROUNDS {
+                let mut runs = 0..;
+                let time = |side: usize| {
+                    Duration::from_micros(times[side] << u8::from(runs.next() != Some(lucky)))
                 };
                 assert_eq!(first_wins(time), expected);
             }
