@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::limits::{CEREMONY_WAIT_MS, REFUSED_PROOF_WAIT_MS};
 use crate::{
-    Attempt, Digest, MemoryNeed, Millis, State, TaskKind, TaskRecord, WorkerHealth, WorkerId,
-    WorkerView, codes,
+    Attempt, Digest, MemoryNeed, Millis, ProvingSpeed, State, TaskKind, TaskRecord, WorkerHealth,
+    WorkerId, WorkerView, codes,
 };
 
 /// The backend that a task is assumed to need while its plugin's backend is unknown.
@@ -67,6 +67,8 @@ pub(crate) struct Demand<'a> {
     pub(crate) memory: MemoryNeed,
     /// See [`State::is_long`].
     pub(crate) is_long: bool,
+    /// The most threads that the task can use.
+    pub(crate) threads_max: u32,
     backend: &'a str,
     /// 0 until the circuit is prepared.
     k: u32,
@@ -144,6 +146,7 @@ impl<'a> Demand<'a> {
         Self {
             memory,
             is_long: state.is_long(kind, memory.bytes),
+            threads_max: ProvingSpeed::useful_threads(state.work_of(kind)),
             backend: backend.map_or(USUAL_BACKEND, String::as_str),
             k: k.unwrap_or(0),
             among: None,

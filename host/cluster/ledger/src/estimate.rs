@@ -4,6 +4,8 @@
 //! Uses only integers, so that all members get the same result. Workers' reports are clamped, so a
 //! dishonest worker can change estimates only by a limited factor.
 
+mod threads;
+
 use serde::{Deserialize, Serialize};
 
 use crate::limits::{
@@ -76,7 +78,8 @@ pub struct MemoryNeed {
     pub least: u64,
 }
 
-/// Returns the speed-up of proving with `threads` threads over one thread, in thousandths.
+/// Returns the speed-up of proving with `threads` threads over one thread, in thousandths, for a task whose work is
+/// unknown.
 ///
 /// Each doubling gives a factor of 1.63, as measured with one and two threads. So two concurrent
 /// proofs with one thread each are 22% faster than two consecutive proofs with two threads.
@@ -90,15 +93,15 @@ pub fn speedup(threads: u32) -> u64 {
     factor + factor * 63 / 100 * (threads - base) / base
 }
 
-/// Returns the thread-milliseconds that an attempt used, as its worker reports.
-pub(crate) fn thread_ms(timings: &Timings, threads: u32) -> u64 {
+/// Returns the thread-milliseconds that an attempt used, as its worker reports. Its proving counts with
+/// `prove_us`, the time on one thread.
+pub(crate) fn thread_ms(timings: &Timings, prove_us: u64) -> u64 {
     let parts = timings.iter().filter(|(stage, _)| **stage != Stage::Queue);
     let micros = parts.map(|(stage, micros)| {
-        let micros = (*micros).min(DURATION_US_MAX);
         if *stage == Stage::Prove {
-            micros * speedup(threads) / 1000
+            prove_us
         } else {
-            micros
+            (*micros).min(DURATION_US_MAX)
         }
     });
     (micros.sum::<u64>() / 1000).max(1)
@@ -135,8 +138,8 @@ impl MemoryNeed {
 // === impl Measured ===
 
 impl Measured {
-    /// Counts a proof.
-    pub(crate) fn count(&mut self, timings: &Timings, threads: u32, peak: Option<u64>) {
+    /// Counts a proof that would have taken `prove_us` on one thread.
+    pub(crate) fn count(&mut self, timings: &Timings, prove_us: u64, peak: Option<u64>) {
         let of = |stage| {
             timings
                 .get(&stage)
@@ -145,8 +148,7 @@ impl Measured {
                 .min(DURATION_US_MAX)
         };
         self.proofs = self.proofs.saturating_add(1);
-        let prove = of(Stage::Prove) * speedup(threads) / 1000;
-        self.prove_us = average(self.prove_us, prove, self.proofs);
+        self.prove_us = average(self.prove_us, prove_us, self.proofs);
         let witness = of(Stage::Witness) + of(Stage::Check);
         self.witness_us = average(self.witness_us, witness, self.proofs);
         self.count_keygen(timings);
@@ -192,10 +194,11 @@ impl State {
     pub fn estimate(&self, kind: &TaskKind, threads: u32, warm: bool) -> Estimate {
         let parts = self.parts(kind);
         let keygen = if warm { 0 } else { parts.keygen };
-        let parallel = (parts.prove.saturating_add(keygen)).saturating_mul(1000) / speedup(threads);
+        let parallel = (parts.prove.saturating_add(keygen)).saturating_mul(1000)
+            / self.speedup_of(kind, threads);
         Estimate {
             duration_ms: parallel.saturating_add(parts.witness).div_ceil(1000),
-            memory: self.memory_need(kind),
+            memory: self.memory_need(kind).with_threads(threads),
             basis: parts.basis,
         }
     }

@@ -142,7 +142,7 @@ pub fn explain(
         (None, _) => (1, false),
     };
     let estimate = Estimate {
-        memory: demand.memory,
+        memory: demand.memory.with_threads(threads),
         ..state.estimate(&task.kind, threads, warm)
     };
     let starts_in_ms = starts_in(state, now, &wait, &places, ahead.as_ref());

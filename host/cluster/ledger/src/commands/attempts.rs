@@ -249,6 +249,11 @@ impl RenewLeases {
 
 impl CompleteTask {
     pub(super) fn apply(&self, state: &mut State) -> Step {
+        self.end(state, None)
+    }
+
+    /// As `apply`, with the attempt's processor time if its worker reported that.
+    pub(super) fn end(&self, state: &mut State, processor_ms: Option<u64>) -> Step {
         let (id, now) = (self.task, self.now);
         let attempt = AttemptRef::new(id, self.attempt);
         if state.check_completion(attempt, &self.worker, &self.completion)? {
@@ -258,7 +263,8 @@ impl CompleteTask {
             });
         }
         let (task, lease) = state.check_running(attempt)?;
-        let (kind, threads, lease) = (task.kind, lease.threads, lease.clone());
+        let (kind, lease) = (task.kind, lease.clone());
+        let prove_us = state.one_thread_us(&kind, &self.timings, lease.threads, processor_ms);
         let tenant = task.tenant.clone();
         let queued_ms = lease.leased_at.saturating_sub(task.submitted_at);
         let stop = others(task, self.attempt);
@@ -271,8 +277,8 @@ impl CompleteTask {
             state.set_spare(circuit, None);
             state.add_reader(*circuit, &tenant);
         }
-        self.measure(state, &kind, threads);
-        state.settle_charge(&tenant, &lease, thread_ms(&self.timings, threads), now);
+        self.measure(state, &kind, prove_us);
+        state.settle_charge(&tenant, &lease, thread_ms(&self.timings, prove_us), now);
         state.end_attempt_record(attempt, rejection.clone(), now);
         state.update_task(&id, |task| {
             task.timings.clone_from(&self.timings);
@@ -289,7 +295,7 @@ impl CompleteTask {
     }
 
     /// Records the attempt's time and memory, to estimate later attempts.
-    fn measure(&self, state: &mut State, kind: &TaskKind, threads: u32) {
+    fn measure(&self, state: &mut State, kind: &TaskKind, prove_us: u64) {
         let (TaskKind::Prove { circuit, .. } | TaskKind::PrepareCircuit { circuit }) = kind else {
             return;
         };
@@ -304,7 +310,7 @@ impl CompleteTask {
             measured.count_keygen(&self.timings);
             return;
         }
-        measured.count(&self.timings, threads, self.peak_memory_bytes);
+        measured.count(&self.timings, prove_us, self.peak_memory_bytes);
         let prove_us = measured.prove_us;
         state.facts_mut().pace.count(work, prove_us);
     }
@@ -328,8 +334,8 @@ impl State {
     fn longest(&self, id: &TaskId) -> Millis {
         let estimate = self.task(id).map_or(0, |task| {
             let threads = task.leases().map(|lease| lease.threads).min();
-            let estimate = self.estimate(&task.kind, threads.unwrap_or(1), false);
-            estimate.duration_ms
+            let threads = self.fewest_threads(threads.unwrap_or(1));
+            self.estimate(&task.kind, threads, false).duration_ms
         });
         // Below level 6, some members may run a build without this rule.
         let task = self.task(id).filter(|_| self.level() >= 6);

@@ -30,7 +30,7 @@ impl CompleteMeasured {
     pub(super) fn apply(&self, state: &mut State) -> Step {
         let task = &self.complete.task;
         let is_repeated = state.task(task).is_some_and(TaskRecord::is_finished);
-        let outcome = self.complete.apply(state)?;
+        let outcome = self.complete.end(state, Some(self.processor_ms))?;
         if !is_repeated {
             state.bill_time(task, self.processor_ms);
         }

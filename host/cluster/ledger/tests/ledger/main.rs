@@ -38,6 +38,7 @@ mod spares;
 mod steady;
 mod tasks;
 mod tenants;
+mod threads;
 mod trail;
 mod trust;
 mod verifying_keys;
