@@ -18,6 +18,7 @@ mod drawing;
 mod key_makers;
 mod loaded;
 mod lru;
+mod pools;
 mod process;
 mod prover;
 mod regions;

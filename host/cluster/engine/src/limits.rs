@@ -100,6 +100,10 @@ pub(crate) const LOADED_PLUGINS_BYTES: u64 = 256 << 20;
 /// that proof and the next task of a queue come first.
 pub(crate) const IDLE_AFTER: Duration = Duration::from_millis(100);
 
+/// How often a prover child asks for its share of the cores. A shorter proof keeps its threads, because new ones
+/// start with cold caches and no memory of their own.
+pub(crate) const THREADS_ASKED_EVERY: Duration = Duration::from_millis(200);
+
 /// Stack of each thread of a prover, as large as a main thread's: halo2 recurses over expressions.
 pub(crate) const PROVER_STACK_BYTES: usize = 8 << 20;
 

@@ -20,6 +20,7 @@ use crate::error::Error;
 use crate::frame::Blobs;
 use crate::message::{Key, Reply, Request, Start};
 use crate::process::{ChildCommand, OnReply, Process, Progress};
+use crate::provers::CoreShare;
 use crate::spans;
 
 /// A pool of children of one kind; clones share it.
@@ -319,10 +320,6 @@ impl Lease {
     /// Notes that this lease's work needs so many bytes of `memory_bytes`, and ends the idle processes whose keys no
     /// longer fit beside the work of all leases.
     pub(crate) fn make_room(&mut self, needed: u64, memory_bytes: u64) {
-        // The process refuses such work.
-        if needed > memory_bytes {
-            return;
-        }
         let more = needed.saturating_sub(self.busy_bytes);
         self.busy_bytes += more;
         let busy = self.inner.busy_bytes.fetch_add(more, Ordering::Relaxed) + more;
@@ -340,6 +337,13 @@ impl Lease {
         activity::note_estimate(estimate);
         if let Some(warm) = &mut self.warm {
             warm.process.estimate = estimate;
+        }
+    }
+
+    /// Lets the process's threads follow a share of the cores, until that is dropped.
+    pub(crate) fn follow(&mut self, share: &Arc<CoreShare>) {
+        if let Some(warm) = &mut self.warm {
+            warm.process.cores = Arc::downgrade(share);
         }
     }
 

@@ -6,7 +6,7 @@
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use rustix::process::{Pid, getpriority_process, setpriority_process};
@@ -22,6 +22,7 @@ use crate::frame::{self, Blobs, FrameError};
 use crate::limits::{EXIT_TIMEOUT, NICE_MOST, START_TIMEOUT, STDERR_TAIL_BYTES};
 use crate::message::{Reply, Request, Role, Stage, Start, Usage};
 use crate::processor_time;
+use crate::provers::CoreShare;
 
 /// How child processes are started: a program, and arguments before the child's kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,6 +40,8 @@ pub(crate) struct Process {
     start: Start,
     /// The estimated time of its current work. It may hang that much longer, because a large key takes long to write.
     pub(crate) estimate: Duration,
+    /// The share of the cores that its current work follows.
+    pub(crate) cores: Weak<CoreShare>,
     /// Killed when this is dropped.
     child: Child,
     stdin: ChildStdin,
@@ -157,6 +160,7 @@ impl Process {
             kind,
             start,
             estimate: Duration::ZERO,
+            cores: Weak::new(),
             child,
             stdin,
             stdout,
@@ -229,6 +233,12 @@ impl Process {
                 (Reply::Params { k }, _) => on_reply(Progress::Params(k)),
                 (Reply::Usage(usage), _) => on_reply(Progress::Usage(usage)),
                 (Reply::Spent { micros }, _) => processor_time::add(micros),
+                // A prover asks how many threads the cores and the memory allow it now.
+                (Reply::NeedMemory, _) if self.kind == Kind::Prover => {
+                    let threads = self.cores.upgrade().map(|it| it.threads().to_le_bytes());
+                    let blobs = Vec::from_iter(threads.iter().map(<[u8; 4]>::as_slice));
+                    frame::send(&mut self.stdin, &Request::Resume, &blobs).await?;
+                }
                 (Reply::Printed { line }, _)
                     if matches!(
                         self.start.role,

@@ -5,6 +5,7 @@
 //! its own [`Provers`], so the process that made a proof never verifies it.
 
 mod config;
+mod cores;
 mod crates;
 mod session;
 mod shared;
@@ -19,12 +20,13 @@ use aureole_store::{Digest, SharedBlobs};
 use tokio::time::{Instant, sleep};
 use tracing::Instrument as _;
 
-use self::session::Keys;
+pub(crate) use self::cores::CoreShare;
 pub use self::{
     config::ProversConfig,
     session::Session,
     shared::{FileGroup, SharedFiles},
 };
+use self::{cores::Cores, session::Keys};
 use crate::ceremony::fetch_ceremony;
 use crate::child::Kind;
 use crate::error::Error;
@@ -45,6 +47,7 @@ pub struct Provers {
 #[derive(Debug)]
 struct Inner {
     config: ProversConfig,
+    cores: Cores,
     depot: SharedBlobs,
     stored: stored::StoredKeys,
     sharing: OnceLock<shared::Sharing>,
@@ -107,6 +110,7 @@ impl Provers {
         Self {
             pool,
             inner: Arc::new(Inner {
+                cores: Cores::new(config.shared_cores(), config.limits.memory_bytes),
                 config,
                 depot,
                 stored: stored::StoredKeys::default(),
@@ -138,7 +142,7 @@ impl Provers {
         if wanted == 0 { all } else { wanted.min(all) }
     }
 
-    /// The threads of an attempt whose lease names `leased`, while `running` attempts run with it included.
+    /// The first threads of an attempt whose lease names `leased`, while `running` attempts run with it included.
     pub fn threads_among(&self, leased: u32, running: usize) -> u32 {
         let config = &self.inner.config;
         let share = config.threads / u32::try_from(running).unwrap_or(u32::MAX).max(1);

@@ -29,6 +29,7 @@ mod transcript;
 mod verify;
 
 use aureole_backend::{Error, KeyDigest, KeyFacts, values};
+pub use aureole_kernels::jobs::with_changing_pools;
 pub use estimate::{estimate, verifying_bytes};
 pub use halo2_ipa::Halo2Ipa;
 pub use keys::{CRATES, KEY_DOMAIN, VerifyingKeys};

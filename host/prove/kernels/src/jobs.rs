@@ -4,20 +4,57 @@
 //! once. Results stand in the order of the pieces: no result depends on the number of threads.
 
 use std::{
+    cell::Cell,
     ops::Range,
-    sync::{Mutex, PoisonError},
+    sync::{Arc, Mutex, PoisonError},
 };
 
-use rayon::prelude::*;
+use rayon::{ThreadPool, prelude::*};
 
-/// The threads that work is cut for.
+/// Returns the pool for the next step, or `None` for the pool that the work was started in.
+type NextPool = Box<dyn FnMut() -> Option<Arc<ThreadPool>>>;
+
+thread_local! {
+    static NEXT_POOL: Cell<Option<NextPool>> = const { Cell::new(None) };
+}
+
+/// Does `work`, and runs each step that this thread forks on the pool that `next` returns at that moment. With `None`
+/// a step stays on the caller's pool. So a long proof can take cores that become free, and give them back.
+///
+/// A rayon pool cannot change its size, and a step ends on the pool that it began in. `next` is called thousands of
+/// times in a proof, so it should be cheap.
+pub fn with_changing_pools<T>(
+    next: impl FnMut() -> Option<Arc<ThreadPool>> + 'static,
+    work: impl FnOnce() -> T,
+) -> T {
+    /// Puts the thread's earlier function back, also after a panic.
+    struct Earlier(Option<NextPool>);
+    impl Drop for Earlier {
+        fn drop(&mut self) {
+            NEXT_POOL.set(self.0.take());
+        }
+    }
+    let _earlier = Earlier(NEXT_POOL.replace(Some(Box::new(next))));
+    work()
+}
+
+fn next_pool() -> Option<Arc<ThreadPool>> {
+    let mut next = NEXT_POOL.take()?;
+    let pool = next();
+    NEXT_POOL.set(Some(next));
+    pool
+}
+
+/// The threads that work is cut for. Two calls can differ, so a step must ask only once.
 #[must_use]
 pub fn threads() -> usize {
     #[cfg(feature = "count")]
     if let Some(threads) = crate::forecast::threads() {
         return threads;
     }
-    rayon::current_num_threads()
+    next_pool().map_or_else(rayon::current_num_threads, |pool| {
+        pool.current_num_threads()
+    })
 }
 
 /// One thread's part of `count` items, rounded up to a multiple of `unit`.
@@ -51,7 +88,11 @@ fn run(count: usize, job: &(dyn Fn(usize) + Sync)) {
     if crate::forecast::threads().is_some() {
         return crate::forecast::record(count, job);
     }
-    (0..count).into_par_iter().with_max_len(1).for_each(job);
+    let fork = || (0..count).into_par_iter().with_max_len(1).for_each(job);
+    match next_pool() {
+        Some(pool) => pool.install(fork),
+        None => fork(),
+    }
 }
 
 /// Works on each item in a job of its own.

@@ -2,8 +2,9 @@
 
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
 
-use aureole_backend::{Backend, Error, KeyFacts, KeyFiles, Options};
+use aureole_backend::{Backend, Error, KeyFacts, KeyFiles, Options, ThreadPool};
 use aureole_ipa::{Halo2Ipa, ParamsDir};
 use aureole_ir::{CheckedCircuit, CircuitDigest};
 use serde::{Deserialize, Serialize};
@@ -163,6 +164,15 @@ impl Backends {
             backend.make_room(circuit, others_max);
             others_max = others_max.saturating_sub(backend.warm_bytes());
         }
+    }
+
+    /// Does `work`, in which each step of our prover runs on the pool that `next` returns at that moment. With `None`
+    /// a step stays on the caller's pool, as those of stock halo2 always do. The pools do not change a proof.
+    pub fn with_changing_pools<T>(
+        next: impl FnMut() -> Option<Arc<ThreadPool>> + 'static,
+        work: impl FnOnce() -> T,
+    ) -> T {
+        aureole_ipa::with_changing_pools(next, work)
     }
 
     /// The circuits whose proving keys are warm.

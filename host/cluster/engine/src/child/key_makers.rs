@@ -9,7 +9,8 @@ use aureole_ir::CircuitDigest;
 use aureole_prover::{Backends, Error};
 
 use super::loaded::Loaded;
-use super::prover::{ProverStep, Settings, refusal, thread_pool};
+use super::pools::thread_pool;
+use super::prover::{ProverStep, Settings, refusal};
 use crate::limits::{KEYS_AT_ONCE_MAX, LOADED_CIRCUITS_MAX};
 use crate::message::Reply;
 

@@ -3,7 +3,7 @@
 //!
 //! A circuit arrives once as bytes, is decoded and checked, and is then requested by digest. Its
 //! keys are made at its preparation and kept within the prover's byte budget. A witness's data is
-//! wiped after each request. A proof uses all of the child's threads, or the requested number: when
+//! wiped after each request. A proof starts with the requested number of threads: when
 //! tasks queue, several proofs with one thread each finish sooner.
 
 mod errors;
@@ -18,21 +18,20 @@ use aureole_prover::{
     StoredKey, check, circuit_limits, explain, key_cells,
 };
 use aureole_store::Digest;
-use rayon::{ThreadPool, ThreadPoolBuilder};
+use rayon::ThreadPool;
 use serde_json::json;
 
 pub(super) use self::errors::{malformed, refusal};
 use super::key_makers::KeyMakers;
 use super::loaded::{Loaded, PartialCircuit};
 use super::lru::LruCache;
+use super::pools::{thread_pool, with_share_of_cores};
 use super::process::{Connection, forget_peak, peak_bytes, wipe_witness};
 use super::witness::{both_phases, judge, receive, receive_all, unsatisfied_reply};
 use super::{Service, foreign, micros, plain, take};
 use crate::frame::Blobs;
 use crate::lent::ReceivedBytes;
-use crate::limits::{
-    LOADED_CIRCUITS_BYTES, LOADED_CIRCUITS_MAX, PROVER_STACK_BYTES, VERIFIER_CIRCUITS_PART,
-};
+use crate::limits::{LOADED_CIRCUITS_BYTES, LOADED_CIRCUITS_MAX, VERIFIER_CIRCUITS_PART};
 use crate::message::{CircuitLimits, Key, Prepared, Reply, Request, Size, Stage, Usage};
 use crate::problem::{Problem, clean_problem};
 use crate::together;
@@ -569,7 +568,13 @@ impl Service for Prover {
             );
         }
         let pool = self.pool_for(&request);
-        let answer = pool.and_then(|pool| pool.install(|| self.answer(&request, blobs, parent)));
+        let answer = || match request {
+            Request::Prepare { proving: true, .. } | Request::Prove { .. } => {
+                with_share_of_cores(parent.clone(), || self.answer(&request, blobs, parent))
+            }
+            _ => self.answer(&request, blobs, parent),
+        };
+        let answer = pool.and_then(|pool| pool.install(answer));
         answer.unwrap_or_else(plain)
     }
 
@@ -588,13 +593,4 @@ impl Service for Prover {
             let _ = backend.prepare(&circuit, self.pool.as_deref());
         }
     }
-}
-
-pub(super) fn thread_pool(threads: usize) -> Result<ThreadPool, Reply> {
-    let pool = ThreadPoolBuilder::new()
-        .num_threads(threads)
-        .stack_size(PROVER_STACK_BYTES);
-    pool.build().map_err(|error| Reply::Failed {
-        detail: format!("{threads} prover threads could not be started: {error}"),
-    })
 }

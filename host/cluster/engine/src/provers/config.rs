@@ -21,9 +21,11 @@ pub struct ProversConfig {
     pub size: u32,
     /// Threads of each process.
     pub threads: u32,
-    /// Whether an attempt gets an even share of the cores where its lease names fewer threads. The
-    /// scheduler names one thread while another proof has all cores, however soon that one ends.
+    /// Whether an attempt starts with an even share of the cores where its lease names fewer threads, and follows its
+    /// share as other attempts begin and end. The scheduler names one thread while another proof has all cores.
     pub shares_cores: bool,
+    /// The machine's cores, which the attempts then share.
+    pub cores: u32,
     /// The code that makes proofs.
     pub prover: ProverKind,
     /// Folder of the public parameters.
@@ -66,6 +68,9 @@ pub struct ProversConfig {
 // === impl ProversConfig ===
 
 impl ProversConfig {
+    /// A worker's default budget for tables, of which [`ProversConfig::within`] leaves what its memory allows.
+    pub const TABLE_BYTES_OF_WORKER: u64 = 2 << 30;
+
     /// One process with default limits.
     #[must_use]
     pub fn new(command: ChildCommand, params_dir: PathBuf, threads: u32) -> Self {
@@ -74,6 +79,7 @@ impl ProversConfig {
             size: 1,
             threads,
             shares_cores: false,
+            cores: crate::cores(),
             prover: ProverKind::default(),
             keys_dir: params_dir.join("keys"),
             key_files_bytes: 0,
@@ -104,6 +110,14 @@ impl ProversConfig {
         self.verifies_only = true;
         self.table_bytes = 0;
         self
+    }
+
+    /// The cores that the proofs divide. Unless they share cores, each keeps the threads that it started with.
+    pub(super) fn shared_cores(&self) -> u32 {
+        match self.shares_cores {
+            true => self.threads.max(self.cores),
+            false => u32::MAX,
+        }
     }
 
     pub(super) fn key_files(&self) -> KeyFiles {
@@ -162,6 +176,15 @@ mod tests {
                 (tables + config.shared_key_bytes) * u64::from(size),
                 memory / 4
             );
+        }
+    }
+
+    #[test]
+    fn a_workers_default_budget_for_tables_grows_with_its_memory() {
+        for (gib, mib) in [(3, 128), (21, 896), (42, 1792), (200, 2048)] {
+            let mut config = provers(3, 1 << 40);
+            config.table_bytes = ProversConfig::TABLE_BYTES_OF_WORKER;
+            assert_eq!(config.within(gib << 30).options().table_bytes, mib << 20);
         }
     }
 

@@ -4,10 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::rest::Drawing;
+use aureole_ledger::{MemoryNeed, ProvingSpeed};
 use aureole_prover::{Contract, Values};
 use aureole_store::{DepotError, Digest, Secret};
 use bytes::Bytes;
 
+use super::cores::{Claim, CoreShare};
 use super::{Inner, Proved, VERIFICATION, Verdicts};
 use crate::child::Kind;
 use crate::error::Error;
@@ -32,6 +34,8 @@ pub struct Session {
     circuit: Digest,
     /// Threads for the work; 0 is all of the process's.
     threads: u32,
+    /// From its first work on a proving key. It also lasts while the witness is computed, which takes a core too.
+    share: Option<Arc<CoreShare>>,
     /// Whether stock halo2 proves, whichever prover is configured.
     stock: bool,
     second_phase: Option<SecondPhase>,
@@ -57,6 +61,7 @@ impl Session {
             inner,
             circuit,
             threads: 0,
+            share: None,
             stock: false,
             second_phase: None,
             size: None,
@@ -70,7 +75,7 @@ impl Session {
         self
     }
 
-    /// Makes keys and proofs with fewer threads than the process has; 0 is all of them.
+    /// Starts keys and proofs with fewer threads than the process has; 0 is all of them.
     #[must_use]
     pub const fn with_threads(mut self, threads: u32) -> Self {
         self.threads = threads;
@@ -122,6 +127,26 @@ impl Session {
         }
         self.lease.has(circuit);
         Ok(*self.size.insert(size))
+    }
+
+    /// Returns the threads that keys or a proof start with, and the most that they may get later.
+    fn claim_cores(&mut self, size: &Size) -> (u32, u32) {
+        let Inner { config, cores, .. } = &*self.inner;
+        let all = config.threads.max(1);
+        let wanted = match self.threads {
+            0 => all,
+            threads => threads.min(all),
+        };
+        let allowed = if config.shares_cores { all } else { wanted };
+        let share = self.share.get_or_insert_with(|| {
+            Arc::new(cores.share(Claim {
+                threads_max: allowed.min(ProvingSpeed::useful_threads(size.work)),
+                memory_bytes: size.memory_bytes,
+            }))
+        });
+        self.lease.follow(share);
+        let most = share.threads_max();
+        (wanted.min(most), most)
     }
 
     /// Sends the circuit from the depot to the process, except for the last part, which it returns.
@@ -197,10 +222,12 @@ impl Session {
                 on_stage(stage);
             }
         };
+        let size = self.size().await?;
+        let (threads, _) = self.claim_cores(&size);
         let request = Request::Prove {
             circuit: self.key(),
             lent: witnesses.iter().map(|witness| witness.loan()).collect(),
-            threads: self.threads,
+            threads,
             stock: self.stock,
         };
         let limit = self.inner.config.prove_timeout;
@@ -406,16 +433,27 @@ impl Session {
     /// Makes the keys unless they are warm.
     pub(super) async fn prepare(&mut self, keys: Keys) -> Result<Prepared, Error> {
         let (proving, export) = (keys != Keys::Verifying, keys == Keys::Exported);
+        let mut threads = self.threads;
         if proving {
             let size = self.size().await?;
             self.inner.fetch_shared(&size).await;
+            let (first, most) = self.claim_cores(&size);
+            threads = first;
             let needed = if export {
                 size.preparing_bytes
             } else {
                 size.memory_bytes
             };
-            self.lease
-                .make_room(needed, self.inner.config.limits.memory_bytes);
+            let config = &self.inner.config;
+            // The process refuses larger work.
+            if needed <= config.limits.memory_bytes {
+                // Idle processes also make way for further threads, and for tables, which no estimate includes.
+                let tables = config.table_bytes.saturating_mul(config.size.into());
+                self.lease.make_room(
+                    needed.saturating_add(MemoryNeed::of_threads(size.memory_bytes, most)),
+                    config.limits.memory_bytes.saturating_sub(tables),
+                );
+            }
         }
         let during = KEYGEN;
         let key = self.key();
@@ -423,7 +461,7 @@ impl Session {
             circuit: key,
             proving,
             export,
-            threads: self.threads,
+            threads,
         };
         let limit = self.inner.config.keygen_timeout;
         match self.call(&request, &[], during, limit, &mut |_| {}).await? {

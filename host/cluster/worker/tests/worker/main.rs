@@ -22,4 +22,5 @@ mod proofs;
 mod prove_loop;
 mod recordings;
 mod scene;
+mod threads;
 mod verifiers;

@@ -7,7 +7,7 @@ use aureole_api::internal::v1::complete_request::Result as Outcome;
 use aureole_api::internal::v1::{self, lease::Work};
 use aureole_store::{Digest, SharedBlobs, TaskId, seal_input};
 use aureole_telemetry::WorkerMeters;
-use aureole_worker::{Sandboxes, Worker, WorkerConfig};
+use aureole_worker::{Provers, Sandboxes, Worker, WorkerConfig};
 
 use crate::coordinators::{Coordinators, Heard, connect};
 use crate::fixture::{Fixture, upload};
@@ -40,6 +40,19 @@ pub async fn start_worker_at(
     coordinators: &[SocketAddr],
     drain: Duration,
 ) -> Worker {
+    let provers = fixture.provers();
+    start_worker_with(depot, provers, fixture, slots, coordinators, drain).await
+}
+
+/// The same with provers of its own.
+pub async fn start_worker_with(
+    depot: SharedBlobs,
+    provers: Provers,
+    fixture: &Fixture,
+    slots: u32,
+    coordinators: &[SocketAddr],
+    drain: Duration,
+) -> Worker {
     // Long enough that only a kill explains why a looping plugin ends.
     let call_time = Duration::from_secs(300);
     let sandboxes = fixture.sandboxes_config().with_call_time(call_time);
@@ -60,7 +73,7 @@ pub async fn start_worker_at(
         connect,
         depot,
         Sandboxes::new(sandboxes, fixture.depot.clone().into()).unwrap(),
-        fixture.provers(),
+        provers,
     )
     .await
     .unwrap()

@@ -1,10 +1,13 @@
 //! Proofs over Pasta from seeded randomness, to compare with those of stock halo2 byte for byte.
 
-use std::{convert::Infallible, sync::LazyLock};
+use std::{
+    convert::Infallible,
+    sync::{Arc, LazyLock},
+};
 
 use aureole_circuits::Dice;
 use aureole_ir::{CheckedCircuit, Witness};
-use aureole_kernels::Arithmetic;
+use aureole_kernels::{Arithmetic, jobs};
 use aureole_plonk::{Error, Randomness};
 use aureole_prover::{Halo2Ipa, JobWitness, ParamsDir};
 use getrandom::rand_core::TryRng;
@@ -47,18 +50,20 @@ pub fn seeded() -> Seeded {
     Seeded(Dice::new(7))
 }
 
-/// Proves in each arithmetic: on one thread without tables, and then on three with them.
+/// Proves in each arithmetic: on one thread without tables, and then on three with them. At last the threads change
+/// at each step.
 pub fn assert_our_proofs_are(
     expected: &[u8],
     circuit: &CheckedCircuit,
     witnesses: &[&Witness],
     name: &str,
 ) {
-    static POOLS: LazyLock<[ThreadPool; 2]> = LazyLock::new(|| {
-        [1, 3].map(|threads| {
+    static POOLS: LazyLock<[Arc<ThreadPool>; 3]> = LazyLock::new(|| {
+        [1, 3, 16].map(|threads| {
             ThreadPoolBuilder::new()
                 .num_threads(threads)
                 .build()
+                .map(Arc::new)
                 .unwrap()
         })
     });
@@ -68,13 +73,21 @@ pub fn assert_our_proofs_are(
     });
     for (backend, arithmetic) in BACKENDS.iter().zip(Arithmetic::all()) {
         let keys = backend.proving(circuit).unwrap();
-        for pool in &*POOLS {
+        for (pool, changes) in [(&POOLS[0], false), (&POOLS[1], false), (&POOLS[0], true)] {
             let witnesses = witnesses
                 .iter()
                 .map(|witness| JobWitness::borrowed(*witness))
                 .collect();
+            let mut dice = Dice::new(1);
+            let next = move || {
+                POOLS
+                    .get(dice.number() as usize % 4)
+                    .filter(|_| changes)
+                    .cloned()
+            };
+            let prove = || keys.prove(circuit, witnesses, Some(&mut seeded()));
             let proof = pool
-                .install(|| keys.prove(circuit, witnesses, Some(&mut seeded())))
+                .install(|| jobs::with_changing_pools(next, prove))
                 .unwrap();
             let differs = proof
                 .bytes
@@ -84,7 +97,7 @@ pub fn assert_our_proofs_are(
             let threads = pool.current_num_threads();
             assert!(
                 proof.bytes == expected,
-                "{name}, {arithmetic:?}, {threads} threads: element {differs:?} differs"
+                "{name}, {arithmetic:?}, {threads} threads, changing: {changes}: element {differs:?} differs"
             );
         }
     }
