@@ -253,7 +253,7 @@ impl Default for Worker {
             slots: 0,
             threads: 0,
             prover: ProverKind::default(),
-            table_bytes: aureole_prover::Options::TABLE_BYTES,
+            table_bytes: aureole_worker::ProversConfig::TABLE_BYTES_OF_WORKER,
             memory_bytes: 0,
             // A key of the k = 14 planning shape takes about 60 MB: some thirty circuits stay warm.
             key_cache_bytes: 2 << 30,
