@@ -73,6 +73,12 @@ enum Bench {
         #[arg(long, default_value_t = 30)]
         proofs: u32,
     },
+    /// Times of proofs and tasks, compared with the release build of the last release that `AUREOLE_RELEASED` names
+    Release {
+        /// Turns of each side
+        #[arg(long, default_value_t = 5)]
+        rounds: u32,
+    },
     /// Time until a new node has the keys of a large circuit over Pasta, compared with upstream halo2
     Keys {
         /// The circuit has 2^k rows
@@ -352,6 +358,7 @@ impl Bench {
         match self {
             Self::Overhead { proofs } => of_bench("overhead", proofs),
             Self::Throughput { proofs } => of_bench("throughput", proofs),
+            Self::Release { rounds } => of_bench("release", rounds),
             Self::Keys { k } => of_bench("keys", k),
             Self::ColdStart { rounds } => of_bench("cold-start", rounds),
             Self::Memory { proofs } => of_bench("memory", proofs),

@@ -12,6 +12,7 @@ mod memory;
 mod midnight;
 mod overhead;
 mod peer;
+mod release;
 mod sandbox;
 mod throughput;
 mod verify;
@@ -28,6 +29,10 @@ async fn main() -> anyhow::Result<()> {
     let name = arguments.next().context("name a measurement")?;
     if name == memory::ALONE {
         return memory::alone(arguments);
+    }
+    if name == release::CHOICE {
+        println!("{}", aureole_prover::arithmetic());
+        return Ok(());
     }
     if name == "sandbox-call" {
         return sandbox::call(&Vec::from_iter(arguments)).await;
@@ -49,6 +54,7 @@ async fn main() -> anyhow::Result<()> {
         "memory" => memory::run(count, quick).await?,
         "midnight" => midnight::run(count, &rest).await?,
         "overhead" => overhead::run(count).await?,
+        "release" => release::run(count, quick).await?,
         "throughput" => throughput::run(count).await?,
         "verify" => verify::run(count as usize).await?,
         other => bail!("there is no measurement `{other}`"),

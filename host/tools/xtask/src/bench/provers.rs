@@ -330,12 +330,12 @@ pub(super) fn with_summary(mut line: Value) -> Value {
     let on_64 = rows
         .iter()
         .filter(|row| row["name"] == "sha256" || row["name"] == "hashes-18")
-        .filter_map(|row| speed_up(row, "64"));
+        .filter_map(|row| fastest(&row["forecast"]["64"]["time_s"]));
     let highest = |figures: Vec<f64>| figures.into_iter().reduce(f64::max);
     let over_zakura = |side| of(&|row| Some(alone(row, side)? / alone(row, "Zakura")?));
     let vector = over_zakura("Aureole");
     line["summary"] = json!({
-        "on_64": on_64.reduce(f64::min),
+        "on_64_s": on_64.reduce(f64::max),
         "scalar": highest(over_zakura("Scalar")),
         "one_thread": vector.iter().product::<f64>().powf(1.0 / vector.len() as f64),
         "over_least": highest(of(&over_least)),
@@ -369,7 +369,7 @@ mod tests {
             row("wide", 2.0, 2.0),
         ];
         let expected = json!({
-            "on_64": 4.0, "scalar": 1.0, "one_thread": 0.25, "over_least": 8.0, "kzg_memory": null,
+            "on_64_s": 1.0, "scalar": 1.0, "one_thread": 0.25, "over_least": 8.0, "kzg_memory": null,
         });
         assert_eq!(with_summary(json!({"rows": rows}))["summary"], expected);
     }

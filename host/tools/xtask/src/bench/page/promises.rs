@@ -54,10 +54,10 @@ pub(crate) const fn promise(
 pub(crate) const LEAD: &[Promise] = &[
     promise(
         "prove",
-        "/summary/on_64",
-        "calculated speed-up on 64 cores; lowest at k = 17 and 18",
+        "/summary/on_64_s",
+        "calculated time on 64 cores, s; highest at k = 17 and 18",
         Way::Derived,
-        Target::AtLeast(35.0),
+        Target::AtMost(0.21),
     ),
     promise(
         "prove",

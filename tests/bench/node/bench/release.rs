@@ -1,0 +1,213 @@
+//! `release N [quick]`: this build's nodes beside those of the program that `AUREOLE_RELEASED` names, by turns.
+//!
+//! Both must be built in release mode. With `quick`, the circuits are small, which only shows that the bench runs.
+
+use std::num::NonZero;
+use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
+
+use anyhow::{Context as _, ensure};
+use aureole_kernels::Arithmetic;
+use aureole_tests::{
+    Node, Options, binary, build_plugin, fixture, merkle_input, plugin, preimage_input,
+};
+use serde_json::{Value, json};
+
+use crate::figures::{median, rounded};
+
+/// The argument with which this program prints its choice of an arithmetic, and ends.
+pub(crate) const CHOICE: &str = "arithmetic";
+
+/// Processes whose choice is counted.
+const STARTS: usize = 100;
+
+/// Small tasks around the large one, and in a long queue.
+const AROUND: usize = 6;
+const QUEUE: usize = 60;
+
+/// A plugin's circuit, and an input of it.
+struct Subject {
+    component: Vec<u8>,
+    params: Value,
+    input: Value,
+}
+
+/// A subject whose keys and tables a node has.
+struct Warm<'a> {
+    node: &'a Node,
+    circuit: String,
+    input: &'a Value,
+}
+
+pub(crate) async fn run(rounds: u32, quick: bool) -> anyhow::Result<Value> {
+    let released = std::env::var("AUREOLE_RELEASED")
+        .context("set AUREOLE_RELEASED to the last release's program, built in release mode")?;
+    let programs = [binary()?.display().to_string(), released];
+    let subject = |component, params, input| Subject {
+        component,
+        params,
+        input,
+    };
+    let merkle = subject(plugin("merkle")?, json!({"depth": 32}), merkle_input());
+    let evm = subject(plugin("preimage-evm")?, json!({}), preimage_input(1));
+    let k = if quick { 13 } else { 16 };
+    let long = subject(fixture("workload")?, json!({"k": k}), json!({"start": 7}));
+
+    let mut line = json!({"bench": "release"});
+    let mut fastest = (f64::MAX, "");
+    for name in Arithmetic::all().into_iter().map(Arithmetic::name) {
+        let nodes = start(&programs, "slots = 1\nthreads = 1", name)?;
+        for (field, subject) in [("pasta", &merkle), ("bn254", &evm)] {
+            let proving = async |warm: &Warm<'_>| Ok(warm.prove().await?.0);
+            let [ours, theirs] = by_turns(&nodes, subject, 4 * rounds, proving).await?;
+            line["one_thread"][name][field] = rounded(ours / theirs).into();
+            if field == "pasta" && ours < fastest.0 {
+                fastest = (ours, name);
+            }
+        }
+    }
+    line["fastest"] = fastest.1.into();
+    line["starts_with_fastest"] = starts_with(fastest.1)?.into();
+
+    let nodes = start(&programs, "slots = 0", "")?;
+    let queue = async |warm: &Warm<'_>| warm.queue(QUEUE).await;
+    let [ours, theirs] = by_turns(&nodes, &merkle, rounds, queue).await?;
+    line["queue_rate"] = rounded(theirs / ours).into();
+    for (node, name) in nodes.iter().zip(["amid_small", "amid_small_in_release"]) {
+        line[name] = rounded(amid_small(node, &long, &merkle, rounds).await?).into();
+    }
+    if !quick {
+        let params = json!({"work": {"ecdsa": 8}, "k": 18});
+        let component = build_plugin("bench/large/base")?;
+        let ecdsa = subject(component, params, json!({"secret": 3}));
+        let whole = async |warm: &Warm<'_>| Ok(warm.prove().await?.1);
+        let [ours, theirs] = by_turns(&nodes, &ecdsa, rounds, whole).await?;
+        line["warm_task_k18"] = rounded(ours / theirs).into();
+    }
+    Ok(line)
+}
+
+/// A node of each program, with these lines in `[worker]`. An empty `arithmetic` leaves the choice to the node.
+fn start(programs: &[String; 2], worker: &str, arithmetic: &str) -> anyhow::Result<[Node; 2]> {
+    let [ours, theirs] = programs.each_ref().map(|program| {
+        // The testkit appends its own program, which `shift` drops.
+        let script = format!(r#"shift; AUREOLE_ARITHMETIC={arithmetic} exec "$0" "$@""#);
+        Node::start_with(Options {
+            config: format!("[worker]\n{worker}"),
+            through: vec!["sh".into(), "-c".into(), script, program.clone()],
+            unsafe_setup: true,
+            ..Options::default()
+        })
+    });
+    Ok([ours?, theirs?])
+}
+
+/// The median of a time on each node.
+async fn by_turns(
+    nodes: &[Node; 2],
+    subject: &Subject,
+    rounds: u32,
+    time: impl AsyncFn(&Warm<'_>) -> anyhow::Result<f64>,
+) -> anyhow::Result<[f64; 2]> {
+    let sides = [
+        Warm::up(&nodes[0], subject).await?,
+        Warm::up(&nodes[1], subject).await?,
+    ];
+    let mut times = [Vec::new(), Vec::new()];
+    for _ in 0..rounds {
+        for (side, times) in sides.iter().zip(&mut times) {
+            times.push(time(side).await?);
+        }
+    }
+    Ok([median(&times[0])?, median(&times[1])?])
+}
+
+/// The time of a long task that arrives in the middle of some small ones, over its time alone.
+async fn amid_small(
+    node: &Node,
+    long: &Subject,
+    small: &Subject,
+    rounds: u32,
+) -> anyhow::Result<f64> {
+    let (long, small) = (Warm::up(node, long).await?, Warm::up(node, small).await?);
+    let mut ratios = Vec::new();
+    for _ in 0..rounds {
+        let alone = long.prove().await?.1;
+        small.submit(AROUND / 2).await?;
+        let task = long.submit(1).await?;
+        small.submit(AROUND / 2).await?;
+        ratios.push(long.times(&task[0]).await?.1 / alone);
+    }
+    median(&ratios)
+}
+
+/// How many new processes choose an arithmetic, while every core is busy.
+fn starts_with(name: &str) -> anyhow::Result<usize> {
+    let (program, is_over) = (std::env::current_exe()?, AtomicBool::new(false));
+    std::thread::scope(|scope| {
+        for _ in 0..std::thread::available_parallelism().map_or(1, NonZero::get) {
+            scope.spawn(|| {
+                while !is_over.load(Ordering::Relaxed) {
+                    std::hint::black_box(Instant::now());
+                }
+            });
+        }
+        let count = (0..STARTS).try_fold(0, |count, _| {
+            let mut command = Command::new(&program);
+            let printed = command.arg(CHOICE).env_remove("AUREOLE_ARITHMETIC");
+            let printed = printed.output()?;
+            ensure!(printed.status.success(), "a process made no choice");
+            Ok(count + usize::from(printed.stdout.trim_ascii() == name.as_bytes()))
+        });
+        is_over.store(true, Ordering::Relaxed);
+        count
+    })
+}
+
+// === impl Warm ===
+
+impl<'a> Warm<'a> {
+    /// The second proof of a key makes its tables.
+    async fn up(node: &'a Node, subject: &'a Subject) -> anyhow::Result<Self> {
+        let name = node.upload(subject.component.clone()).await?.label();
+        let warm = Self {
+            node,
+            circuit: node.circuit(&name, subject.params.clone()).await?.id,
+            input: &subject.input,
+        };
+        for _ in 0..2 {
+            warm.prove().await?;
+        }
+        Ok(warm)
+    }
+
+    async fn submit(&self, count: usize) -> anyhow::Result<Vec<String>> {
+        let mut tasks = Vec::new();
+        for _ in 0..count {
+            let task = self.node.submit(&self.circuit, self.input.clone());
+            tasks.push(task.await?.id);
+        }
+        Ok(tasks)
+    }
+
+    /// Waits for a task. Returns the milliseconds of its proving, and of the whole task.
+    async fn times(&self, task: &str) -> anyhow::Result<(f64, f64)> {
+        let times = self.node.done(task).await?.timings_ms;
+        let times = times.and_then(|times| times.prove.zip(times.total));
+        times.context("a task has no times")
+    }
+
+    async fn prove(&self) -> anyhow::Result<(f64, f64)> {
+        self.times(&self.submit(1).await?[0]).await
+    }
+
+    /// The seconds of so many tasks that are submitted at once.
+    async fn queue(&self, count: usize) -> anyhow::Result<f64> {
+        let begun = Instant::now();
+        for task in self.submit(count).await? {
+            self.node.done(&task).await?;
+        }
+        Ok(begun.elapsed().as_secs_f64())
+    }
+}
