@@ -62,6 +62,8 @@ pub(crate) enum Request {
     /// nothing to give up. Replies: those of the request that waits.
     /// Sandbox child, after [`Reply::NeedMemory`]: the same, without blobs.
     Resume,
+    /// Prover child, after [`Reply::NeedThreads`]: continue with so many threads, or with the present ones.
+    Threads { threads: Option<u32> },
     /// Prover child: check and keep a circuit, before any other request for it. Blobs: none, or the circuit's
     /// canonical bytes. Reply: [`Reply::Measured`].
     Measure { circuit: Key },
@@ -78,7 +80,7 @@ pub(crate) enum Request {
         proving: bool,
         /// Whether the report gets the lints, and a large circuit's verifying key.
         export: bool,
-        /// Threads to use, at most the child's number; 0 means all.
+        /// Threads to start with, at most the child's number; 0 means all.
         threads: u32,
     },
     /// Prover child: check the witnesses, then prove. Blobs: the witnesses that were not lent. Replies:
@@ -148,6 +150,8 @@ pub(crate) enum Reply {
     /// The request waits for [`Request::Resume`] with the second phase of the witness. Blobs: the challenges, 32
     /// bytes each.
     NeedSecondPhase,
+    /// The work waits for [`Request::Threads`].
+    NeedThreads,
     /// The plugin has outgrown the usual memory, and waits for [`Request::Resume`].
     NeedMemory,
     /// A line that a plugin printed, before the final reply. Only a sandbox with `show_panics` sends it.

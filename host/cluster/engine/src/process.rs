@@ -233,11 +233,9 @@ impl Process {
                 (Reply::Params { k }, _) => on_reply(Progress::Params(k)),
                 (Reply::Usage(usage), _) => on_reply(Progress::Usage(usage)),
                 (Reply::Spent { micros }, _) => processor_time::add(micros),
-                // A prover asks how many threads the cores and the memory allow it now.
-                (Reply::NeedMemory, _) if self.kind == Kind::Prover => {
-                    let threads = self.cores.upgrade().map(|it| it.threads().to_le_bytes());
-                    let blobs = Vec::from_iter(threads.iter().map(<[u8; 4]>::as_slice));
-                    frame::send(&mut self.stdin, &Request::Resume, &blobs).await?;
+                (Reply::NeedThreads, _) if self.kind == Kind::Prover => {
+                    let threads = self.cores.upgrade().map(|share| share.threads());
+                    frame::send(&mut self.stdin, &Request::Threads { threads }, &[]).await?;
                 }
                 (Reply::Printed { line }, _)
                     if matches!(

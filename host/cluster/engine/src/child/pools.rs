@@ -40,12 +40,10 @@ pub(super) fn with_share_of_cores<T>(mut parent: Connection, work: impl FnOnce()
     Backends::with_changing_pools(next, work)
 }
 
-/// Asks as a sandbox does for its memory. The answer's blob is the number of threads; without one they stay.
 fn ask(parent: &mut Connection) -> Option<usize> {
-    parent.send(&Reply::NeedMemory, &[]).ok()?;
-    let (Request::Resume, blobs) = parent.next()? else {
-        return None;
-    };
-    let [threads] = super::take(blobs).ok()?;
-    Some(u32::from_le_bytes(threads.try_into().ok()?) as usize)
+    parent.send(&Reply::NeedThreads, &[]).ok()?;
+    match parent.next()? {
+        (Request::Threads { threads }, _) => threads.map(|threads| threads as usize),
+        _ => None,
+    }
 }
