@@ -38,6 +38,8 @@ pub(super) struct Suite {
     pub(super) gate: bool,
     /// An index of [`PLUGINS`].
     pub(super) plugins: Option<usize>,
+    /// Cargo's arguments beside those of the demo.
+    pub(super) demo: Vec<String>,
     pub(super) modules: Vec<Part>,
     pub(super) tools: Vec<Need>,
     pub(super) variables: Vec<(String, String)>,
@@ -169,6 +171,7 @@ impl Suite {
                 PLUGINS.iter().position(|it| *it == set)
             })?
             .pop(),
+            demo: take(keys, "demo", owned)?,
             modules: take(keys, "modules", |part| Part::from_str(part, false).ok())?,
             tools: take(keys, "tools", tool)?,
             variables: take(keys, "variables", variable)?,
