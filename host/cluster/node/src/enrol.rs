@@ -15,6 +15,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use aureole_api::internal::v1::enrol_client::EnrolClient;
 use aureole_api::internal::v1::enrol_server::{self, EnrolServer};
+use aureole_api::internal::v1::renewal_server::{self, RenewalServer};
 use aureole_api::internal::v1::{RenewRequest, SignReply, SignRequest};
 use aureole_coordinator::Coordinator;
 use aureole_ledger::{Act, CertificateOrigin, REVOCATION_LEVEL, Revoked, TokenId};
@@ -83,7 +84,7 @@ pub(crate) struct EnrolService {
 }
 
 /// What a coordinator needs to sign certificates.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Signer {
     /// The authority that issues them.
     pub(crate) authority: watch::Receiver<Arc<Authority>>,
@@ -99,6 +100,11 @@ impl EnrolService {
     /// The gRPC service. Without a signer, it refuses every request and says why.
     pub(crate) fn server(signer: Option<Signer>) -> EnrolServer<Self> {
         EnrolServer::new(Self { signer }).max_decoding_message_size(MESSAGE_BYTES_MAX)
+    }
+
+    /// The service for renewals, which checks its callers itself.
+    pub(crate) fn renewal_server(signer: Option<Signer>) -> RenewalServer<Self> {
+        RenewalServer::new(Self { signer }).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
     fn signer(&self) -> Result<(&Signer, Arc<Authority>), Status> {
@@ -148,7 +154,10 @@ impl enrol_server::Enrol for EnrolService {
         signer.coordinator.record(signed, &actor).await;
         Ok(Response::new(SignReply { certificate }))
     }
+}
 
+#[async_trait]
+impl renewal_server::Renewal for EnrolService {
     async fn renew(&self, request: Request<RenewRequest>) -> Result<Response<SignReply>, Status> {
         let (signer, authority) = self.signer()?;
         let caller = signer.guard.caller(&request)?;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::internal::v1::RenewRequest;
-use aureole_api::internal::v1::enrol_client::EnrolClient;
+use aureole_api::internal::v1::renewal_client::RenewalClient;
 use aureole_channels::Channels;
 use aureole_coordinator::Coordinator;
 use tokio::time::{sleep, timeout};
@@ -130,7 +130,7 @@ impl Renewal {
         let channel = self.channels.separate().to(address);
         let channel = channel.map_err(|error| Status::unavailable(error.to_string()))?;
         let api_certificate = old.name().is_none().then(|| old.der().to_vec());
-        let mut client = EnrolClient::new(channel);
+        let mut client = RenewalClient::new(channel);
         let reply = timeout(
             RENEW_TIMEOUT,
             client.renew(RenewRequest { api_certificate }),

@@ -328,7 +328,8 @@ impl Member {
             .add_service(guarded(certificates, operators.clone()))
             .add_service(guarded(upkeep, operators))
             // No guard: a process that joins with a token has no certificate yet.
-            .add_service(OnRuntime::here(EnrolService::server(signer)))
+            .add_service(OnRuntime::here(EnrolService::server(signer.clone())))
+            .add_service(OnRuntime::here(EnrolService::renewal_server(signer)))
             .add_service(guarded(
                 coordinator.workers_service(),
                 CallerGuard(workers.clone(), coordinator.clone()),
