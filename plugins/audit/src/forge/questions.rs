@@ -206,7 +206,7 @@ impl<F: Field> Context<'_, F> {
         Ok(())
     }
 
-    /// Looks for any witness of an example that must be impossible. Returns nothing if there is none:
+    /// Looks for any witness of an example that must be impossible. An example without a witness is refuted:
     ///
     /// ```text
     /// age = 17, which is held

@@ -17,9 +17,9 @@ const CONFLICTS_FOR_A_CHANGE: usize = 64;
 pub(crate) enum Completion<F> {
     /// The values of all variables.
     Found(Vec<F>),
-    /// There is none.
+    /// No values satisfy the constraints.
     Refuted,
-    /// The tried values gave none.
+    /// The values that the solver tried failed, but others may satisfy the constraints.
     Open,
 }
 
