@@ -40,10 +40,10 @@ codes! {
         "Add `params` to the request. GET /api/v1/plugins/{name} shows their schema.";
     PARAMS_SCHEMA = "params.schema", 422, "the parameters do not match their schema",
         "The plugin describes its parameters with a JSON Schema, and these parameters do not match it.",
-        "Correct the value that the path names.";
+        "Correct the parameters as the detail says.";
     PARAMS_INVALID = "params.invalid", 422, "the plugin refused the parameters",
         "The parameters match the schema, but the plugin's own check refused them.",
-        "Correct the value that the path names; the detail is the plugin's message.";
+        "Correct the parameters as the detail says, which is the plugin's message.";
     PARAMS_TOO_LARGE = "params.too_large", 413, "the parameters are too large",
         "Parameters may have up to 64 KiB as JSON, and 800 KiB more in strings at their top level.",
         "Move large data into the input.";

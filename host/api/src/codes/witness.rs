@@ -3,10 +3,10 @@
 codes! {
     INPUT_SCHEMA = "input.schema", 422, "the input does not match its schema",
         "The plugin describes its inputs with a JSON Schema, and this input does not match it.",
-        "Correct the value that the path names. GET /api/v1/plugins/{name} shows the schema.";
+        "Correct the input as the detail says. GET /api/v1/plugins/{name} shows the schema.";
     INPUT_INVALID = "input.invalid", 422, "the plugin refused the input",
         "The input matches the schema, but the plugin's own check refused it.",
-        "Correct the value that the path names. The detail is the plugin's message.";
+        "Correct the input as the detail says, which is the plugin's message.";
     INPUT_TOO_LARGE = "input.too_large", 413, "the input is too large",
         "An input may have up to 8 MiB as JSON.",
         "Send less in one task.";
