@@ -2,6 +2,9 @@
 
 use crate::Column;
 
+/// What the SDK adds to the name of an advice cell that a circuit assigns more than once.
+pub const ASSIGNED_TWICE: &str = " (assigned twice)";
+
 /// Where a region stands.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Region {

@@ -26,7 +26,7 @@ mod validate;
 mod witness;
 
 pub use accumulator::Accumulator;
-pub use annotations::{Annotations, Region};
+pub use annotations::{ASSIGNED_TWICE, Annotations, Region};
 pub use calldata::calldata;
 pub use circuit::{Backend, Circuit, CircuitDigest, PublicInput};
 pub use codec::DecodeError;

@@ -216,10 +216,16 @@ pub fn cell_names<P: AnyPlugin>(
     let circuit = P::Plugin::shape(&params);
     let names = record::advice_names(&circuit, cells)?;
     let marks = collecting.finish();
-    let named = names.into_iter().zip(cells);
-    Ok(named
-        .map(|(name, cell)| marks.name(*cell, name.unwrap_or_default().cell))
-        .collect())
+    let named = names.into_iter().zip(cells).map(|(name, cell)| {
+        let name = name.unwrap_or_default();
+        let remark = if name.is_repeated {
+            ir::ASSIGNED_TWICE
+        } else {
+            ""
+        };
+        marks.name(*cell, name.cell) + remark
+    });
+    Ok(named.collect())
 }
 
 /// Records the witness for one input.

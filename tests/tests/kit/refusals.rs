@@ -134,6 +134,24 @@ fn an_author_is_told_the_cure_for_each_usual_mistake() -> anyhow::Result<()> {
 }
 
 #[test]
+fn a_broken_constraint_names_its_cell_that_is_assigned_twice() -> anyhow::Result<()> {
+    let author = Author::of("circles", None)?;
+    author.edit(
+        "circles/src/circuit.rs",
+        "config.factor, row,",
+        "config.factor, 0,",
+    )?;
+    let said = author.run(&["plugin", "test", "circles"])?.stdout;
+    for words in [
+        "advice column 1, row 0 is assigned twice, last as `factor 2`",
+        "its own offset",
+    ] {
+        assert!(said.contains(words), "{said}");
+    }
+    Ok(())
+}
+
+#[test]
 fn a_check_of_parameters_refuses_them_where_a_node_would() -> anyhow::Result<()> {
     let author = Author::new(None)?;
     author.write("params.json", r#"{"depth": 33}"#)?;

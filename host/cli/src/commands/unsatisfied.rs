@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use aureole_client::rest::{Cell, Failure, Region};
 use aureole_draw::Formulas;
-use aureole_ir::Circuit;
+use aureole_ir::{ASSIGNED_TWICE, Circuit};
 use aureole_prover::Unsatisfied;
 
 use crate::arguments::Output;
+use crate::host::{Host, Recording};
 use crate::print;
 
 /// The error for an input that cannot be proved. With text output, the failures are printed first.
@@ -54,6 +55,27 @@ pub(crate) fn print(failures: &[Failure], more: u64, circuit: Option<&Circuit>) 
     if more > 0 {
         print::line(format_args!("  and {more} more"));
     }
+}
+
+/// Words for the end of an error's detail, if the circuit assigns an advice cell of these failures twice. Some gadgets
+/// do that with equal values, so it is worth saying only where a constraint fails.
+pub(crate) async fn assigned_twice(
+    host: &Host,
+    recording: &Recording,
+    failures: &[Failure],
+) -> Option<String> {
+    let advice = failures
+        .iter()
+        .flat_map(|it| &it.cells)
+        .filter(|it| it.kind == "advice");
+    let cells = Vec::from_iter(advice.map(|it| (it.column, it.row)));
+    let names = host.cell_names(recording, &cells).await.ok()?;
+    names.iter().zip(cells).find_map(|(name, (column, row))| {
+        let name = name.strip_suffix(ASSIGNED_TWICE)?;
+        Some(format!(
+            "; advice column {column}, row {row} is assigned twice, last as `{name}`"
+        ))
+    })
 }
 
 fn formula(failure: &Failure, circuit: &Circuit) -> Option<String> {

@@ -87,12 +87,16 @@ const CURES: &[(&str, &str, &str)] = &[
         "",
         "Correct the input as the detail says, or the plugin's type `Input`.",
     ),
+    ("witness.unsatisfied", "is assigned twice", TWICE),
+    ("witness.lookup", "is assigned twice", TWICE),
     ("witness.unsatisfied", "", BROKEN),
     ("witness.lookup", "", BROKEN),
 ];
 
 const PARENTHESES: &str = "The selector must multiply the whole constraint: write `on * (a * b - c)` with parentheses, \
                            or use `Constraints::with_selector`. Only a sum of selectors needs `complex_selector`.";
+
+const TWICE: &str = "A cell keeps only its last value. If the two values differ, give each its own offset or column.";
 
 const BROKEN: &str = "If the input is right, compare the constraint with the cells that the circuit assigns. \
                       `aureole circuit check FILE.wasm --input FILE --reveal` shows their values.";

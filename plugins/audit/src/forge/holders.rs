@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
 
-use aureole_ir::{ColumnKind, FieldElement, Witness, parse_element};
+use aureole_ir::{ASSIGNED_TWICE, ColumnKind, FieldElement, Witness, parse_element};
 
 use super::survey::Survey;
 use super::{Context, Example, Undecided, Witnesses};
@@ -222,11 +222,12 @@ impl<F: Field> Context<'_, F> {
             effort.check(0)?;
             let cells = Vec::from_iter(chunk.iter().map(|it| it.1));
             for (name, (class, _)) in plugin.cell_names(&cells).iter().zip(chunk) {
+                let name = name.strip_suffix(ASSIGNED_TWICE).unwrap_or(name);
                 // The line of source follows in parentheses.
                 let name = name
                     .rsplit_once(" (")
                     .filter(|it| it.1.contains(".rs:"))
-                    .map_or(&**name, |it| it.0);
+                    .map_or(name, |it| it.0);
                 names.entry(name.to_owned()).or_default().push(*class);
             }
         }

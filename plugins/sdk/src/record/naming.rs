@@ -16,6 +16,8 @@ use super::{CircuitField, Handles, RecordError, configure, debug};
 #[derive(Clone, Default)]
 pub(crate) struct Name {
     pub(crate) cell: String,
+    /// Whether there was an earlier assignment.
+    pub(crate) is_repeated: bool,
     region: String,
 }
 
@@ -63,7 +65,7 @@ pub(crate) fn advice_name<F: CircuitField, C: Circuit<F>>(
     row: u64,
 ) -> Option<String> {
     let cells = [(column, u32::try_from(row).ok()?)];
-    let Name { cell, region } = advice_names(circuit, &cells).ok()?.pop()??;
+    let Name { cell, region, .. } = advice_names(circuit, &cells).ok()?.pop()??;
     Some(match &*cell {
         "" => format!("in region `{region}`"),
         _ => format!("`{cell}` of region `{region}`"),
@@ -93,6 +95,7 @@ impl<F: Field> Recorder<F> for Naming<'_> {
         {
             *wanted = Some(Name {
                 cell: name(),
+                is_repeated: wanted.is_some(),
                 region: self.region.clone(),
             });
         }

@@ -374,15 +374,22 @@ impl Bench {
         self.host.check_repeatable(made, &input).await?;
         self.host.check_layouts(made, &input).await?;
         let verified = self.host.prove(made, &input, |_| {}).await?;
-        let verified = verified.map_err(|found| {
-            let broken = Broken {
-                circuit: key,
-                failures: unsatisfied::failures(&found.0),
-                more: found.0.more,
-            };
-            self.broken.insert(position, broken);
-            found.to_problem()
-        })?;
+        let verified = match verified {
+            Ok(verified) => verified,
+            Err(found) => {
+                let (failures, mut problem) = (unsatisfied::failures(&found.0), found.to_problem());
+                problem
+                    .detail
+                    .extend(unsatisfied::assigned_twice(&self.host, made, &failures).await);
+                let broken = Broken {
+                    circuit: key,
+                    failures,
+                    more: found.0.more,
+                };
+                self.broken.insert(position, broken);
+                return Err(problem);
+            }
+        };
         let proved = verified.proved;
         let words = format!(
             "proved: witness {} ms, proof {} ms, {} bytes; verified in {} ms",
