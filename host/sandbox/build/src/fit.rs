@@ -19,6 +19,9 @@ use crate::workspace::{Locked, Package, Workspace};
 /// Stands between a new line and the one that it replaces.
 const REPLACES: &str = " # replaces: ";
 
+/// Stands between the version of a locked build and the SDK's own.
+const FOR_LOCK: &str = " # as in Cargo.lock, in place of: ";
+
 /// The wrapper's line for native builds, and its form for PSE's fork, which has no such feature.
 const WRAPPED_THREADS: [&str; 2] = [
     "halo2-wrapped = { workspace = true, features = [\"multicore\"] }",
@@ -119,7 +122,8 @@ fn fitted(manifest: &str, replacements: &[(&str, String)]) -> String {
 
 /// Earlier SDKs ran wit-bindgen's macro, and `--locked` also forbids cargo to remove packages from a lock file. So the
 /// SDK in the folder `sdk` asks for the macro in a locked build of a workspace, at `root`, that still lists it.
-/// Likewise the wrapper does without its native dependencies, if the lock file is older than those.
+/// Likewise the wrapper does without its native dependencies, if the lock file is older than those, and the SDK takes
+/// the version that the lock file has.
 pub(crate) fn follow_earlier_lock(sdk: &Path, root: &Path, locked: Locked) -> Result<(), Error> {
     const MACRO: &str = "name = \"wit-bindgen-rust-macro\" version = \"0.61.";
     const WITHOUT: &str = "[\"realloc\"]";
@@ -134,10 +138,41 @@ pub(crate) fn follow_earlier_lock(sdk: &Path, root: &Path, locked: Locked) -> Re
         .split("[[package]]")
         .any(|it| it.contains("name = \"aureole-axiom\"") && it.matches("\"halo2").count() == 1);
     switch_wrapper(sdk, NATIVE_TABLE, locked == Locked::Yes && is_older)?;
+    let manifest = with_version(
+        &manifest,
+        sdk_version(&lock).filter(|_| locked == Locked::Yes),
+    );
     match locked == Locked::Yes && Vec::from_iter(lock.lines()).join(" ").contains(MACRO) {
         true => update(&path, &manifest.replace(WITHOUT, WITH)),
         false => update(&path, &manifest.replace(WITH, WITHOUT)),
     }
+}
+
+/// The SDK's version in a lock file, without the plugin's name that follows it.
+fn sdk_version(lock: &str) -> Option<&str> {
+    let (_, entry) = lock.split_once("name = \"aureole-sdk\"")?;
+    entry
+        .trim_start()
+        .strip_prefix("version = \"")?
+        .split(['+', '"'])
+        .next()
+}
+
+/// The SDK's manifest with this version, or else with its own.
+fn with_version(manifest: &str, version: Option<&str>) -> String {
+    let lines = manifest.split_inclusive('\n').map(|line| {
+        let own = line.rsplit_once(FOR_LOCK).map_or(line, |(_, own)| own);
+        let parts = own
+            .strip_prefix("version = \"")
+            .and_then(|it| it.split_once('+'));
+        match version.zip(parts) {
+            Some((version, (number, plugin))) if version != number => {
+                format!("version = \"{version}+{}{FOR_LOCK}{own}", plugin.trim_end())
+            }
+            _ => own.to_owned(),
+        }
+    });
+    lines.collect()
 }
 
 /// Gives the manifest of `aureole-axiom` its own text, or the other one.
