@@ -148,4 +148,4 @@ jobs:
         run: cargo xtask plugins
       # With the images of what only looks at the processes, which their registries give.
       - name: Prove, lose a coordinator, prove again, look at it, lose everything and put it back, mend it
-        run: deployments/compose/try.sh --watch --backup --mend --change
+        run: deployments/compose/try.sh --watch --backup --mend --change --https

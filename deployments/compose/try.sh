@@ -3,13 +3,14 @@
 # coordinator, proves through the other gateway, and removes everything, volumes included. Before that, it runs the
 # image alone under a random user.
 #
-#   deployments/compose/try.sh [--backup] [--mend] [--change] [--figures] [--watch]
+#   deployments/compose/try.sh [--backup] [--mend] [--change] [--https] [--figures] [--watch]
 #
 #   --backup   also backs up all coordinators and PostgreSQL as the manual says, proves more, empties their
 #              volumes, restores the backup, and checks the tasks and a proof from before the backup
 #   --mend     runs the manual's commands to renew certificates, to replace the administrator's first key and
 #              to repair a coordinator that lost its volume
 #   --change   runs the manual's commands to change settings, to let webhooks out and to add workers
+#   --https    turns the gateways' HTTPS on at the end, and proves through it
 #   --figures  also starts Prometheus of the profile watch, and checks its targets and alerts
 #   --watch    starts the whole profiles watch and logs, and also checks for the dashboards in Grafana, a trace
 #              in Jaeger and a log line in Loki; needs their images
@@ -20,12 +21,13 @@ set -euo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
 scripts=$(cd "$here/../scripts" && pwd)
-backup=no mend=no change=no figures=no watch=no
+backup=no mend=no change=no https=no figures=no watch=no
 for argument in "$@"; do
     case $argument in
         --backup) backup=yes ;;
         --mend) mend=yes ;;
         --change) change=yes ;;
+        --https) https=yes ;;
         --figures) figures=yes ;;
         --watch) figures=yes watch=yes ;;
         *) echo "unknown option '$argument'; see the comment at the top of $0" >&2; exit 2 ;;
@@ -69,7 +71,7 @@ leader() {
 }
 
 try() {
-    local url=http://${1:-$AUREOLE_LISTEN}
+    local url=${AUREOLE_SCHEME:-http}://${1:-$AUREOLE_LISTEN}
     # An election takes a second or two.
     for _ in $(seq 60); do
         ! curl --silent --fail --max-time 5 --output /dev/null "$url/health/ready" || break
@@ -288,6 +290,18 @@ changed() {
     told "a plain 'up' removes them again" workers 2
 }
 
+secured() {
+    once init https localhost
+    "${compose[@]}" --progress quiet up --detach --no-deps --force-recreate --wait gateway-1 gateway-2
+    once --entrypoint cat admin /admin/ca.pem > "$work/ca.pem"
+    export AUREOLE_SCHEME=https CURL_CA_BUNDLE=$work/ca.pem AUREOLE_APPLY_DIR=$work/apply
+    try
+    try "$AUREOLE_LISTEN_2" | tail -n 1
+    install -d -m 755 "$work/apply"
+    install -m 644 /dev/null "$work/apply/cluster.toml"
+    told "the service apply reaches a gateway over HTTPS" "${compose[@]}" --file "$here/apply.yaml" run --rm --no-deps --no-TTY apply
+}
+
 alone
 if [ "$watch" = yes ]; then
     "${compose[@]}" --progress quiet --profile watch --profile logs up --detach --wait --wait-timeout 600 "${watchers[@]}"
@@ -316,3 +330,4 @@ try "$AUREOLE_LISTEN_2"
 [ "$backup" = no ] || copied
 [ "$change" = no ] || changed
 [ "$mend" = no ] || mended
+[ "$https" = no ] || secured

@@ -234,6 +234,45 @@ declares() {
     "$AUREOLE_BIN" --url "$url" --key-file D/admin/admin.key prove range --example -o declared
 }
 
+# Puts a new certificate for the gateways' service into a secret, as cert-manager would.
+https_secret() {
+    "$AUREOLE_BIN" cluster certificate --dir D --role gateway --name api --out api --https "aureole-gateway,$service"
+    k create secret generic aureole-https --type kubernetes.io/tls --from-file tls.crt=api/api.pem \
+        --from-file tls.key=api/api.key --from-file ca.crt=D/admin/ca.pem --dry-run=client --output yaml \
+        | k apply --filename -
+}
+
+secures() {
+    https_secret
+    helm upgrade aureole deployments/helm/aureole --namespace aureole --reuse-values --wait --timeout 10m \
+        --set gateway.tlsSecret=aureole-https
+    k logs job/aureole-apply | grep '0 changed, 1 unchanged'
+    await has_plugin
+    serves
+}
+
+# shows ADDRESS FILE: whether the listener has that certificate.
+shows() {
+    [ "$(timeout 10 openssl s_client -connect "$1" < /dev/null 2> /dev/null | openssl x509)" = "$(openssl x509 -in "$2")" ]
+}
+
+restarts() {
+    k get pods --selector 'app.kubernetes.io/component in (coordinator,gateway,worker)' --output json \
+        | jq '[.items[] | select(.metadata.deletionTimestamp | not) | [.metadata.uid, .status.containerStatuses[].restartCount]]'
+}
+
+renews() {
+    local before name=aureole-coordinator-0
+    before=$(restarts)
+    https_secret
+    "$AUREOLE_BIN" cluster certificate --dir D --role coordinator --name coordinator-1 --out D/coordinator-1/tls
+    eval "$(block 'aureole cluster certificate --dir D --role gateway --name gateway --out')"
+    await shows "$service:443" api/api.pem
+    await shows "$(k get pod "$name" --output 'jsonpath={.status.podIP}'):7400" D/coordinator-1/tls/node.pem
+    keep "$(submit 2000000)"
+    [ "$(restarts)" = "$before" ]
+}
+
 mkdir answers bin proofs
 ln -s "$AUREOLE_RELEASED" bin/aureole
 ln -s "$root/deployments" deployments
@@ -242,7 +281,8 @@ PATH=$PWD/bin:$PATH
 step "the node has the images" images
 step "Kubernetes $(kubelet --version | cut -d ' ' -f 2) refuses an unconfined pod" restricted
 step "the chart installs the released program on two cores" installs
-url=http://$(k get service aureole-gateway --output 'jsonpath={.spec.clusterIP}')
+service=$(k get service aureole-gateway --output 'jsonpath={.spec.clusterIP}')
+url=http://$service
 step "it takes a plugin, and proves" first_proof
 step "it passes the ten checks of a cluster" serves
 (trap '[ -e stopped ] || touch failed' EXIT; client) > log/client 2>&1 &
@@ -253,4 +293,8 @@ step "a task waits in a cluster without workers, and the next worker proves it" 
 step "all $(find proofs -type f | wc -l) proofs are served unchanged, and are valid" finds_proofs
 step "the new program passes the ten checks" serves
 step "the chart installs a plugin from a registry, and a second run changes nothing" declares
+url=https://$service
+export CURL_CA_BUNDLE=$PWD/D/admin/ca.pem
+step "the chart turns HTTPS on, with its probes and its job" secures
+step "pods take new certificates from their secrets without a restart" renews
 step "every line of the pods' logs is JSON" logs_json

@@ -124,7 +124,7 @@ fn clusters(
         GROUP,
         "a cluster proves, loses the coordinator that leads, proves, gets it back, proves, is collected by \
          Prometheus, put back from a copy after the loss of all, and changed and mended by the handbook's words",
-        tried("compose/try.sh").args(["--figures", "--backup", "--mend", "--change"]),
+        tried("compose/try.sh").args(["--figures", "--backup", "--mend", "--change", "--https"]),
     );
     report.whole(
         GROUP,
