@@ -1,12 +1,11 @@
-//! `api SECONDS [tls]`: submissions and status reads a second through a gateway, over a bare axum echo
+//! `api SECONDS`: submissions and status reads a second through a gateway, over a bare axum echo
 //! server in the same run.
 //!
 //! The same connections send to both, turn by turn: to the node with an administrator's key, whose
 //! rate is not limited there. No proof is waited for; the node's prover works beside on what was
 //! submitted, as it would. The last line is one JSON object; what comes before is for people.
 //!
-//! With `tls`, a second node serves HTTPS and takes its turns too. Its rates are also given as parts of
-//! the first node's.
+//! A second node serves HTTPS and takes its turns too. Its rates are also given as parts of the first node's.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
 use std::net::SocketAddr;
@@ -26,8 +25,8 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::ring};
 /// Connections that ask at the same time.
 const CONNECTIONS: usize = 16;
 
-/// Turns of each server.
-const ROUNDS: u32 = 3;
+/// Turns of each server. The number is even, so that each node comes first equally often.
+const ROUNDS: u32 = 6;
 
 /// A connection with or without TLS.
 trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -64,24 +63,18 @@ async fn main() -> anyhow::Result<()> {
     };
     ensure!(seconds > 0.0, "give a time to measure");
     let turn = Duration::from_secs_f64(seconds / f64::from(ROUNDS));
-    let with_tls = match std::env::args().nth(2).as_deref() {
-        None => false,
-        Some("tls") => true,
-        Some(other) => {
-            anyhow::bail!("`{other}` is unknown: give `tls` or nothing after the seconds")
-        }
-    };
-    let mut plain = Subject::start(false).await?;
-    let mut secure = match with_tls {
-        true => Some(Subject::start(true).await?),
-        false => None,
-    };
+    let (mut plain, mut secure) = (Subject::start(false).await?, Subject::start(true).await?);
+    // A turn that does not count gives both provers work. Otherwise only the first node's reads would have idle cores.
+    for subject in [&mut plain, &mut secure] {
+        subject.take_turn(turn).await?;
+        (subject.reads, subject.submissions) = Default::default();
+    }
     let (echo, echoed) = (echo().await?, request("POST", "/echo", &plain.body));
 
     let mut echoes = Load::default();
     for round in 1..=ROUNDS {
         echoes.add(load(echo, None, &echoed, turn).await?);
-        let mut subjects = Vec::from_iter(std::iter::once(&mut plain).chain(&mut secure));
+        let mut subjects = [&mut plain, &mut secure];
         // Each turn leaves its prover more work, so neither node may always come first.
         if round % 2 == 0 {
             subjects.reverse();
@@ -113,21 +106,15 @@ async fn main() -> anyhow::Result<()> {
         "ratio": read / echoed,
         "submissions_ratio": submitted / echoed,
     });
-    if let (Some(secure), Some(report)) = (secure, report.as_object_mut()) {
-        for (name, what, rate, of_plain) in [
-            ("status_reads", "status reads", secure.reads.rate(), read),
-            (
-                "submissions",
-                "submissions",
-                secure.submissions.rate(),
-                submitted,
-            ),
-        ] {
-            let ratio = rate / of_plain;
-            println!("  {what} with TLS: {rate:.0}/s, {ratio:.2} of those without");
-            report.insert(format!("tls_{name}_per_s"), json!(rate));
-            report.insert(format!("tls_{name}_ratio"), json!(ratio));
-        }
+    for (name, load, of_plain) in [
+        ("status_reads", secure.reads, read),
+        ("submissions", secure.submissions, submitted),
+    ] {
+        let (rate, what) = (load.rate(), name.replace('_', " "));
+        let ratio = rate / of_plain;
+        println!("  {what} with TLS: {rate:.0}/s, {ratio:.2} of those without");
+        report[format!("tls_{name}_per_s")] = json!(rate);
+        report[format!("tls_{name}_ratio")] = json!(ratio);
     }
     println!("{report}");
     Ok(())

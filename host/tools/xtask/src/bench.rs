@@ -73,12 +73,6 @@ enum Bench {
         #[arg(long, default_value_t = 30)]
         proofs: u32,
     },
-    /// Times of proofs and tasks, compared with the release build of the last release that `AUREOLE_RELEASED` names
-    Release {
-        /// Turns of each side
-        #[arg(long, default_value_t = 5)]
-        rounds: u32,
-    },
     /// Time until a new node has the keys of a large circuit over Pasta, compared with upstream halo2
     Keys {
         /// The circuit has 2^k rows
@@ -137,14 +131,11 @@ enum Bench {
         #[arg(long, default_value_t = 10)]
         kills: u32,
     },
-    /// Submissions and status reads per second through a gateway, compared with a plain echo server
+    /// Submissions and status reads per second through a gateway, compared with a plain echo server and with HTTPS
     Api {
         /// Seconds for each measurement
         #[arg(long, default_value_t = 15)]
         seconds: u32,
-        /// Also measure a node with HTTPS, by turns
-        #[arg(long)]
-        tls: bool,
     },
     /// Time of a plugin's calls during each attack of the hostile catalogue, compared with the
     /// calls alone
@@ -188,9 +179,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         None => all(options.quick),
     };
     build_peers(workspace)?;
-    build_programs(workspace, &["--bins"])?;
-    let mut plugins = Command::new(workspace.join("target/release/aureole-build"));
-    shell::run(plugins.arg("benches").current_dir(workspace))?;
+    build_with_plugins(workspace)?;
     let (stamp, begun) = (Stamp::now(workspace), Instant::now());
     let mut lines = Vec::new();
     for bench in &benches {
@@ -237,10 +226,7 @@ fn all(quick: bool) -> Vec<Bench> {
         Bench::Queue { clients: 64 },
         Bench::Scale { proofs: of(20, 4) },
         Bench::Failover { kills: of(10, 2) },
-        Bench::Api {
-            seconds: of(15, 3),
-            tls: false,
-        },
+        Bench::Api { seconds: of(15, 3) },
     ];
     if !quick {
         benches.push(Bench::Keys { k: 20 });
@@ -281,6 +267,13 @@ fn prove(workspace: &Path, cases: &[String]) -> anyhow::Result<()> {
 /// Builds the programs that the benches with their own tables need.
 fn build(workspace: &Path) -> anyhow::Result<()> {
     build_programs(workspace, &["--bin=aureole", "--bin=bench"])
+}
+
+/// Builds all programs of the benches, and their plugins.
+fn build_with_plugins(workspace: &Path) -> anyhow::Result<()> {
+    build_programs(workspace, &["--bins"])?;
+    let mut plugins = Command::new(workspace.join("target/release/aureole-build"));
+    shell::run(plugins.arg("benches").current_dir(workspace))
 }
 
 fn build_programs(workspace: &Path, which: &[&str]) -> anyhow::Result<()> {
@@ -358,7 +351,6 @@ impl Bench {
         match self {
             Self::Overhead { proofs } => of_bench("overhead", proofs),
             Self::Throughput { proofs } => of_bench("throughput", proofs),
-            Self::Release { rounds } => of_bench("release", rounds),
             Self::Keys { k } => of_bench("keys", k),
             Self::ColdStart { rounds } => of_bench("cold-start", rounds),
             Self::Memory { proofs } => of_bench("memory", proofs),
@@ -384,11 +376,7 @@ impl Bench {
                     arguments,
                 }
             }
-            Self::Api { seconds, tls } => {
-                let mut program = own("api", seconds);
-                program.arguments.extend(tls.then(|| "tls".to_owned()));
-                program
-            }
+            Self::Api { seconds } => own("api", seconds),
             Self::Neighbour { calls } => own("neighbour", calls),
             Self::Failover { kills } => own("failover", kills),
             Self::Scale { proofs } => own("scale", proofs),

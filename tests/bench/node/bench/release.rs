@@ -3,24 +3,29 @@
 //! Both must be built in release mode. With `quick`, the circuits are small, which only shows that the bench runs.
 
 use std::num::NonZero;
+use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use anyhow::{Context as _, ensure};
 use aureole_kernels::Arithmetic;
+use aureole_tests::midnight::{self, Midnight};
 use aureole_tests::{
     Node, Options, binary, build_plugin, fixture, merkle_input, plugin, preimage_input,
 };
 use serde_json::{Value, json};
 
-use crate::figures::{median, rounded};
+use crate::figures::{median, rounded, seconds};
 
 /// The argument with which this program prints its choice of an arithmetic, and ends.
 pub(crate) const CHOICE: &str = "arithmetic";
 
 /// Processes whose choice is counted.
 const STARTS: usize = 100;
+
+/// The configuration of a node that proves on one thread.
+const ONE_THREAD: &str = "[worker]\nslots = 1\nthreads = 1";
 
 /// Small tasks around the large one, and in a long queue.
 const AROUND: usize = 6;
@@ -54,23 +59,33 @@ pub(crate) async fn run(rounds: u32, quick: bool) -> anyhow::Result<Value> {
     let k = if quick { 13 } else { 16 };
     let long = subject(fixture("workload")?, json!({"k": k}), json!({"start": 7}));
 
+    println!("| one thread / the last release | Pasta | BN254 | BLS12-381 |\n|---|---|---|---|");
     let mut line = json!({"bench": "release"});
-    let mut fastest = (f64::MAX, "");
+    let (mut fastest, mut others) = ((f64::MAX, ""), 0_f64);
     for name in Arithmetic::all().into_iter().map(Arithmetic::name) {
-        let nodes = start(&programs, "slots = 1\nthreads = 1", name)?;
-        for (field, subject) in [("pasta", &merkle), ("bn254", &evm)] {
-            let proving = async |warm: &Warm<'_>| Ok(warm.prove().await?.0);
-            let [ours, theirs] = by_turns(&nodes, subject, 4 * rounds, proving).await?;
-            line["one_thread"][name][field] = rounded(ours / theirs).into();
-            if field == "pasta" && ours < fastest.0 {
-                fastest = (ours, name);
-            }
+        let nodes = start(&programs, ONE_THREAD, name, true)?;
+        let proving = async |warm: &Warm<'_>| Ok(warm.prove().await?.0);
+        let [ours, theirs] = by_turns(&nodes, &merkle, 4 * rounds, proving).await?;
+        let pasta = ours / theirs;
+        if ours < fastest.0 {
+            fastest = (ours, name);
+        }
+        let [ours, theirs] = by_turns(&nodes, &evm, 4 * rounds, proving).await?;
+        let bn254 = ours / theirs;
+        drop(nodes);
+        let bls = midnight_request(&programs, name, rounds).await?;
+        println!("| `{name}` | {pasta:.2} | {bn254:.2} | {bls:.2} |");
+        others = others.max(bn254).max(bls);
+        if name == "fma" {
+            line["pasta_fma"] = rounded(pasta).into();
+        } else {
+            others = others.max(pasta);
         }
     }
-    line["fastest"] = fastest.1.into();
-    line["starts_with_fastest"] = starts_with(fastest.1)?.into();
+    line["others"] = rounded(others).into();
+    line["starts"] = starts_with(fastest.1)?.into();
 
-    let nodes = start(&programs, "slots = 0", "")?;
+    let nodes = start(&programs, "[worker]\nslots = 0", "", true)?;
     let queue = async |warm: &Warm<'_>| warm.queue(QUEUE).await;
     let [ours, theirs] = by_turns(&nodes, &merkle, rounds, queue).await?;
     line["queue_rate"] = rounded(theirs / ours).into();
@@ -85,22 +100,66 @@ pub(crate) async fn run(rounds: u32, quick: bool) -> anyhow::Result<Value> {
         let [ours, theirs] = by_turns(&nodes, &ecdsa, rounds, whole).await?;
         line["warm_task_k18"] = rounded(ours / theirs).into();
     }
+    let figure = |name: &str| line[name].as_f64().unwrap_or(f64::NAN);
+    println!(
+        "\nOf {STARTS} starts, {} chose `{}`. A long task amid small ones took {:.2} of its time alone; in the last \
+         release {:.2}. Beside that release, a warm task at k = 18 took {:.2} of the time, and a long queue had {:.2} \
+         of the rate.",
+        line["starts"],
+        fastest.1,
+        figure("amid_small"),
+        figure("amid_small_in_release"),
+        figure("warm_task_k18"),
+        figure("queue_rate"),
+    );
     Ok(line)
 }
 
-/// A node of each program, with these lines in `[worker]`. An empty `arithmetic` leaves the choice to the node.
-fn start(programs: &[String; 2], worker: &str, arithmetic: &str) -> anyhow::Result<[Node; 2]> {
+/// A node of each program. An empty `arithmetic` leaves the choice to the node.
+fn start(
+    programs: &[String; 2],
+    config: &str,
+    arithmetic: &str,
+    unsafe_setup: bool,
+) -> anyhow::Result<[Node; 2]> {
     let [ours, theirs] = programs.each_ref().map(|program| {
         // The testkit appends its own program, which `shift` drops.
         let script = format!(r#"shift; AUREOLE_ARITHMETIC={arithmetic} exec "$0" "$@""#);
         Node::start_with(Options {
-            config: format!("[worker]\n{worker}"),
+            config: config.to_owned(),
             through: vec!["sh".into(), "-c".into(), script, program.clone()],
-            unsafe_setup: true,
+            unsafe_setup,
             ..Options::default()
         })
     });
     Ok([ours?, theirs?])
+}
+
+/// Our processor time for a request to Midnight's route, over the release's.
+async fn midnight_request(
+    programs: &[String; 2],
+    arithmetic: &str,
+    rounds: u32,
+) -> anyhow::Result<f64> {
+    let files = Midnight::files(Path::new("target/midnight/bench"))?;
+    files.import(14, &files.folder)?;
+    let (ceremony, section) = (files.folder.join("bn254"), files.section());
+    let config = format!("ceremony_dir = {ceremony:?}\n{ONE_THREAD}\n{section}");
+    let nodes = start(programs, &config, arithmetic, false)?;
+    let body = std::fs::read(midnight::request("zswap-output"))?;
+    let time = |node: &Node| {
+        let before = seconds(node.id())?;
+        midnight::post(node.url(), "prove", &body)?;
+        anyhow::Ok(seconds(node.id())? - before)
+    };
+    for node in &nodes {
+        midnight::ready(node.url()).await?;
+        // The second proof of a key makes its tables.
+        time(node).and_then(|_| time(node))?;
+    }
+    let turns = (0..rounds).map(|_| Ok((time(&nodes[0])?, time(&nodes[1])?)));
+    let (ours, theirs): (Vec<_>, Vec<_>) = turns.collect::<anyhow::Result<_>>()?;
+    Ok(median(&ours)? / median(&theirs)?)
 }
 
 /// The median of a time on each node.

@@ -99,14 +99,10 @@ pub fn run(folder: &Path, seed: u64) -> anyhow::Result<()> {
         "ecdsa": alarms[MIX],
         "time": slowest,
     });
-    let [reported, copies, saved, located] = ["reported", "copies", "with_file", "located"]
-        .map(|it| figures[it].as_f64().unwrap_or(0.0));
+    let [reported, saved] = ["reported", "with_file"].map(|it| figures[it].as_f64().unwrap_or(0.0));
     println!(
-        "\nIn the first three circuits, with seed {seed}, that is {reported:.0}% of all mutants and {copies:.0}% of the \
-         copies, or {saved:.0}% with `audit.toml`. In the first two, {located:.0}% of the reports name a region of the \
-         dropped constraint. The first-party plugins have {} findings. Up to ECDSA, the rules take at most \
-         {slowest:.2} of a proof's time.\n{figures}",
-        figures["bundled"]
+        "\nIn the first three circuits, the rules report {reported:.0}% of the mutants of seed {seed}, or {saved:.0}% with \
+         `audit.toml`. Up to ECDSA, they take at most {slowest:.2} of a proof's time.\n{figures}"
     );
     Ok(())
 }

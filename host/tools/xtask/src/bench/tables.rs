@@ -62,6 +62,12 @@ pub(super) enum Table {
         #[arg(long, default_value_t = 1)]
         seed: u64,
     },
+    /// Times of proofs and tasks, compared with the release build of the last release that `AUREOLE_RELEASED` names
+    Release {
+        /// Turns of each side
+        #[arg(long, default_value_t = 5)]
+        rounds: u32,
+    },
     /// Time and memory of large circuits through a node, compared with upstream halo2; needs 16 GiB
     Large {
         /// Measure only these rows of tests/bench/large/README.md, and write no page
@@ -70,7 +76,7 @@ pub(super) enum Table {
 }
 
 impl Table {
-    /// `midnight` comes before `browser`, which uses its keys.
+    /// `midnight` comes before `browser`, which uses its keys. `release` is left out, because it needs another program.
     pub(super) fn all() -> [Self; 13] {
         let midnight = Self::Midnight {
             rounds: MIDNIGHT_ROUNDS,
@@ -129,6 +135,7 @@ impl Table {
             Self::Task => ("task", provers::PAGE, targets::TASK),
             Self::Bugs => ("bugs", "docs/audit.md", targets::BUGS),
             Self::Mutants { .. } => ("mutants", "docs/audit.md", targets::MUTANTS),
+            Self::Release { .. } => ("release", page::TARGETS, targets::RELEASE),
             Self::Large { .. } => ("large", provers::PAGE, &[]),
         }
     }
@@ -183,6 +190,14 @@ impl Table {
                 super::build_peers(workspace)?;
                 command(super::PEERS, &["mutants", &seed.to_string()], &[])
             }
+            Self::Release { rounds } => {
+                super::build_with_plugins(workspace)?;
+                command(
+                    "target/release/bench",
+                    &["release", &rounds.to_string()],
+                    &[],
+                )
+            }
             Self::Large { rows } => large(rows)?,
         })
     }
@@ -197,7 +212,10 @@ mod tests {
     -> anyhow::Result<()> {
         let workspace = crate::workspace()?;
         let read = |path: &str| std::fs::read_to_string(workspace.join(path));
-        for (name, path, promises) in Table::all().iter().map(Table::place) {
+        let tables = Table::all()
+            .into_iter()
+            .chain([Table::Release { rounds: 1 }]);
+        for (name, path, promises) in tables.map(|table| table.place()) {
             let written = page::with_block(&read(path)?, name, "");
             assert!(written.is_some(), "{name} in {path}");
             let rows = page::with_rows(&read(page::TARGETS)?, name, "");

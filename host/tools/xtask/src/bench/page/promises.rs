@@ -385,6 +385,20 @@ pub(crate) const PROMISES: &[Promise] = &[
         Way::Alone,
         Target::Stated,
     ),
+    promise(
+        "api",
+        "/tls_submissions_ratio",
+        "submissions per second with HTTPS / without",
+        Way::Turns,
+        Target::AtLeast(0.9),
+    ),
+    promise(
+        "api",
+        "/tls_status_reads_ratio",
+        "the same for status reads",
+        Way::Turns,
+        Target::AtLeast(0.9),
+    ),
 ];
 
 // === impl Way ===

@@ -380,3 +380,48 @@ pub(super) const MUTANTS: &[Promise] = &[
         Target::AtMost(1.0),
     ),
 ];
+
+pub(super) const RELEASE: &[Promise] = &[
+    promise(
+        "release",
+        "/pasta_fma",
+        "one thread over Pasta with `fma` / the last release",
+        Way::Turns,
+        Target::AtMost(0.96),
+    ),
+    promise(
+        "release",
+        "/others",
+        "the same for every other arithmetic and field; the highest",
+        Way::Turns,
+        Target::AtMost(1.02),
+    ),
+    promise(
+        "release",
+        "/starts",
+        "of 100 starts on a busy machine, those with the fastest arithmetic",
+        Way::Alone,
+        Target::AtLeast(98.0),
+    ),
+    promise(
+        "release",
+        "/amid_small",
+        "a long task amid six small ones / alone",
+        Way::Turns,
+        Target::AtMost(1.2),
+    ),
+    promise(
+        "release",
+        "/warm_task_k18",
+        "a warm task at k = 18 / the last release",
+        Way::Turns,
+        Target::AtMost(0.9),
+    ),
+    promise(
+        "release",
+        "/queue_rate",
+        "proofs per second with a long queue / the last release",
+        Way::Turns,
+        Target::AtLeast(0.98),
+    ),
+];
