@@ -46,7 +46,7 @@ async fn plugins_are_uploaded_listed_shown_and_retired() -> anyhow::Result<()> {
     let run = |arguments: &[&str]| cli::aureole(Some(node.url()), folder.path(), arguments);
     let file = plugin_path("preimage")?.display().to_string();
     let uploaded = run(&["plugin", "upload", &file])?.text()?;
-    assert!(uploaded.contains("preimage@0.1.9"), "{uploaded}");
+    assert!(uploaded.contains("preimage@0.1.10"), "{uploaded}");
     let again = run(&["plugin", "upload", &file])?.text()?;
     assert!(again.contains("already"), "{again}");
     let list = run(&["plugin", "list", "--output", "json"])?.json()?;
@@ -58,7 +58,7 @@ async fn plugins_are_uploaded_listed_shown_and_retired() -> anyhow::Result<()> {
             .text()?
             .contains("digest")
     );
-    let retired = run(&["plugin", "retire", "preimage@0.1.9"])?.text()?;
+    let retired = run(&["plugin", "retire", "preimage@0.1.10"])?.text()?;
     assert!(retired.contains("retired"), "{retired}");
     fs::write(
         folder.path().join("input.json"),
@@ -119,7 +119,7 @@ async fn a_proof_from_a_node_verifies_from_its_bundle_alone() -> anyhow::Result<
     );
     // Its label is whatever its maker wrote: the proof says nothing of it.
     assert_eq!(verdict["plugin"], Value::Null);
-    assert_eq!(verdict["claimed_plugin"], "merkle@0.1.9");
+    assert_eq!(verdict["claimed_plugin"], "merkle@0.1.10");
     let text = alone(desk.folder.path(), "verify bundle")?.text()?;
     assert!(text.starts_with("valid"), "{text}");
     let key = verdict["key_digest"].as_str().unwrap_or_default();

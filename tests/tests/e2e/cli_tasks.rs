@@ -120,7 +120,7 @@ fn listed(desk: &Desk, submitted: &[&str; 3]) -> anyhow::Result<()> {
 fn verified(desk: &Desk) -> anyhow::Result<()> {
     let one = desk.json("verify b0 --on-node")?;
     ensure!(
-        one["valid"] == true && one["plugin"] == "preimage@0.1.9",
+        one["valid"] == true && one["plugin"] == "preimage@0.1.10",
         "{one}"
     );
     let all = desk.run("verify b0 b1 b2 --on-node")?.text()?;

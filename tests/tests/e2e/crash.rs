@@ -221,7 +221,7 @@ async fn nothing_is_there_twice(node: &Node, acknowledged: BTreeSet<String>) -> 
         .iter()
         .map(|plugin| (plugin.label(), plugin.state))
         .collect();
-    assert_eq!(states, [("preimage@0.1.9".to_owned(), PluginState::Ready)]);
+    assert_eq!(states, [("preimage@0.1.10".to_owned(), PluginState::Ready)]);
     Ok(())
 }
 

@@ -86,7 +86,7 @@ async fn a_submitted_task_is_accepted_and_ends_with_its_proof() -> anyhow::Resul
     let task = finished(node.url(), submitted["id"].as_str().unwrap_or_default())?;
     assert_eq!(task["state"], "done", "{task}");
     assert_eq!(task["kind"], "prove");
-    assert_eq!(task["plugin"], "merkle@0.1.9");
+    assert_eq!(task["plugin"], "merkle@0.1.10");
     assert_eq!(task["attempts"].as_array().map(Vec::len), Some(1), "{task}");
     assert_eq!(task["attempts"][0]["attempt"], 1);
     assert!(task["attempts"][0]["ended_at"].is_string(), "{task}");

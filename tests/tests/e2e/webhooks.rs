@@ -77,7 +77,7 @@ async fn a_finished_proof_sends_a_signed_event_without_its_inputs() -> anyhow::R
     let event = told.event()?;
     assert_eq!(event["type"], "task.done");
     assert_eq!(event["data"]["id"], task.id.as_str());
-    assert_eq!(event["data"]["plugin"], "preimage@0.1.9");
+    assert_eq!(event["data"]["plugin"], "preimage@0.1.10");
     let done = client.task(&task.id, Duration::ZERO).await?;
     let proof = done.proof.context("no proof")?;
     assert_eq!(event["data"]["proof"]["digest"], proof.digest.as_str());

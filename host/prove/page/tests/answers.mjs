@@ -9,8 +9,6 @@ import { assertValid, bundled, CHECKOUT, digestOf, example } from "./kit.mjs";
 
 const open = (file, options) => load(file, { digest: digestOf(file), ...options });
 const refusalOf = (work) => work.then(assert.fail, (error) => error);
-// The module of 0.1.3 does not list an object's fields.
-const brief = (words) => words.split("; the fields are ")[0];
 
 /** The node's refusal of a request, or the error of its task. */
 async function ofNode(route, body) {
@@ -33,7 +31,7 @@ test("a wrong input gets a node's code, path and words", async () => {
     const prover = await open(file);
     for (const input of inputs[name]) {
       const [ours, { code, path, detail }] = [await refusalOf(prover.prove(input)), await ofNode(`tasks/${name}`, input)];
-      assert.deepEqual([ours.code, ours.path || "", brief(ours.message)], [code, path ?? "", brief(path ? `${path}: ${detail}` : detail)], input);
+      assert.deepEqual([ours.code, ours.path || "", ours.message], [code, path ?? "", path ? `${path}: ${detail}` : detail], input);
       codes.add(code);
     }
   }
