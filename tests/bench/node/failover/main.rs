@@ -31,7 +31,7 @@ const ANSWER: Duration = Duration::from_secs(6);
 const PAUSE: Duration = Duration::from_millis(10);
 
 /// Some five seconds on one thread: as long as the longest time that is promised.
-const SLOW_K: u32 = 14;
+const SLOW_K: u32 = 16;
 
 /// Quick tasks that wait when the leader is killed. Behind more than sixteen a submission is answered once it
 /// is committed; behind fewer it would wait a quarter of a second for a worker, and none is free.
