@@ -146,6 +146,8 @@ pub fn build_plugin(folder: &str) -> anyhow::Result<Vec<u8>> {
     let mut build = Command::new(binary()?);
     build.args(["plugin", "build"]).arg(tests.join(folder));
     build.arg("--sdk").arg(tests.join(".."));
+    // A bench's standard output becomes a part of the manual.
+    build.stdout(std::io::stderr());
     if !build.arg("-o").arg(component.path()).status()?.success() {
         bail!("tests/{folder} does not build: see the message above");
     }
