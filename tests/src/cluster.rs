@@ -76,6 +76,8 @@ pub struct Layout {
     pub faults: bool,
     /// How long a lease lasts without a heartbeat.
     pub lease_ms: u64,
+    /// The time between a leader's heartbeats; the program's default unless given.
+    pub heartbeat_ms: Option<u64>,
     /// How long a worker that stops lets its proofs finish, before it hands them back.
     pub drain_ms: u64,
     /// After how long a disk or a child counts as hanging; the program's default unless given.
@@ -136,6 +138,7 @@ impl Default for Layout {
             network: false,
             faults: false,
             lease_ms: 10_000,
+            heartbeat_ms: None,
             drain_ms: 20_000,
             hang_ms: None,
             log: "info,openraft=warn",

@@ -72,6 +72,8 @@ impl Arrivals {
                 _ = pace.tick() => waiting.push(self.one(cluster, gateway, cluster.next_number())),
                 Some(checked) = waiting.next() => checked?,
             }
+            // On a busy machine the next submission is always due, and the test that watches would never get a turn.
+            tokio::task::yield_now().await;
         }
     }
 

@@ -76,12 +76,14 @@ pub(super) fn servers(
     };
     let snapshots = layout.snapshot_entries;
     let snapshots = snapshots.map_or_else(String::new, |n| format!("snapshot_entries = {n}\n"));
+    let heartbeat = layout.heartbeat_ms;
+    let heartbeat = heartbeat.map_or_else(String::new, |ms| format!("heartbeat_ms = {ms}\n"));
     let mut servers = BTreeMap::new();
     for (id, at) in (1_u8..).zip(&addresses) {
         let name = format!("c{id}");
         let told = metrics.next();
         let config = format!(
-            "roles = [\"coordinator\", \"gateway\"]\n{}[http]\nlisten = \"{}\"\n[cluster]\n{snapshots}id = {id}\nfounding = \"founders\"\nmembers = {{ {members} }}\nsecret_file = {}\n[receipts]\nkey_file = {}\n{worker}{}{}{}{}",
+            "roles = [\"coordinator\", \"gateway\"]\n{}[http]\nlisten = \"{}\"\n[cluster]\n{snapshots}{heartbeat}id = {id}\nfounding = \"founders\"\nmembers = {{ {members} }}\nsecret_file = {}\n[receipts]\nkey_file = {}\n{worker}{}{}{}{}",
             common(&name)?,
             at.rest,
             quoted(&made.join("coordinator-1/secret")),

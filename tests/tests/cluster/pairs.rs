@@ -120,11 +120,7 @@ impl Fault {
     }
 }
 
-async fn cluster(side_by_side: bool) -> anyhow::Result<SlowCluster> {
-    let layout = Layout {
-        side_by_side,
-        ..Layout::default()
-    };
+async fn cluster(layout: Layout) -> anyhow::Result<SlowCluster> {
     let slowed = SlowCluster::start(layout, Part::Disk).await?;
     slowed.prove(OTHER).await?;
     slowed.cluster.hand_over(LEADER).await?;
@@ -191,9 +187,12 @@ async fn seeded_pairs_of_faults_lose_nothing() -> anyhow::Result<()> {
         pairs.retain(|pair| format!("{pair:?}").contains(&words));
     }
     let run = |pair: [Fault; 2]| {
-        let side_by_side = asked.is_some();
+        let layout = Layout {
+            side_by_side: asked.is_some(),
+            ..Layout::default()
+        };
         async move {
-            let slowed = cluster(side_by_side).await?;
+            let slowed = cluster(layout).await?;
             let seen = survives(&slowed, &pair).await;
             match &seen {
                 Ok(seen) => eprintln!("pair {pair:?}: {seen}"),
@@ -215,7 +214,7 @@ async fn seeded_pairs_of_faults_lose_nothing() -> anyhow::Result<()> {
 
 /// The faults stay until the leader has handed over. Its log and the health of another member name the reason.
 async fn hands_over(faults: &[Fault], reason: &str) -> anyhow::Result<()> {
-    let slowed = cluster(false).await?;
+    let slowed = cluster(Layout::default()).await?;
     let seen = survives(&slowed, faults).await;
     eprintln!("{}", seen.with_context(|| slowed.cluster.shown_logs())?);
     let log = slowed.cluster.server(LEADER)?.log()?;
@@ -245,14 +244,19 @@ async fn a_slow_leader_hands_over_although_its_followers_stall() -> anyhow::Resu
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_behind_a_throttled_line_hands_over() -> anyhow::Result<()> {
-    let slowed = cluster(false).await?;
-    // Heartbeats still pass in time. On a slower line they do not, and the followers elect another leader.
+    // Heartbeats queue behind the inputs. At the default rate, an ordinary election sometimes comes before the rule.
+    let layout = Layout {
+        heartbeat_ms: Some(1000),
+        ..Layout::default()
+    };
+    let slowed = cluster(layout).await?;
     slowed.slow(LEADER, Part::Rate, 8)?;
     let arrivals = Arrivals::with_large(2_000_000);
-    tokio::select! {
+    let named = tokio::select! {
         Err(error) = arrivals.run(&slowed, OTHER) => Err(error),
         named = names(&slowed, "member 1 handed over") => named,
-    }
+    };
+    named.with_context(|| slowed.cluster.shown_logs())
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -267,7 +271,7 @@ async fn a_leader_that_a_members_gateway_cannot_reach_hands_over() -> anyhow::Re
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_worker_that_reaches_no_leader_moves_it_only_three_times() -> anyhow::Result<()> {
-    let slowed = cluster(false).await?;
+    let slowed = cluster(Layout::default()).await?;
     let complaining = async {
         loop {
             let leader = slowed.reign().await.map(|(_, name)| name);
@@ -291,7 +295,7 @@ async fn a_worker_that_reaches_no_leader_moves_it_only_three_times() -> anyhow::
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_leaders_disk_does_not_count_for_a_member_whose_address_it_has() -> anyhow::Result<()> {
-    let slowed = cluster(false).await?;
+    let slowed = cluster(Layout::default()).await?;
     slowed.misdirect(FOLLOWER, Some(LEADER))?;
     slowed.prove(LEADER).await?;
     // The third member still votes and appends, but stores no input.
