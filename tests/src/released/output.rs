@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::{Context as _, ensure};
 use serde_json::{Map, Value, json};
 
-use super::{Caller, Interfaces};
+use super::{Caller, Interfaces, import_ceremony};
 use crate::key::KEY;
 use crate::node::{Node, Options};
 use crate::{http, place};
@@ -106,7 +106,11 @@ const KNOWN: [(&str, &str, &str); 5] = [
 /// # Errors
 /// When the node does not start, or a command prints nothing.
 pub async fn of_node() -> anyhow::Result<Interfaces> {
-    let config = CONFIG.to_owned();
+    // Only a worker that has a ceremony's parameters prints `ceremony_k`.
+    let params = tempfile::tempdir()?;
+    import_ceremony(params.path())?;
+    let ceremony = json!(params.path().join("bn254"));
+    let config = format!("ceremony_dir = {ceremony}\n{CONFIG}");
     let node = Node::start_with(Options {
         config,
         ..Options::default()
