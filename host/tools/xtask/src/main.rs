@@ -53,7 +53,7 @@ enum Verb {
     /// Check format, lints and types of all languages, and the house rules
     Lint(lint::Options),
     /// Check that Rust programs written for the newest release still compile
-    Semver,
+    Semver(semver::Options),
     /// Run one test program for cargo
     #[command(hide = true)]
     RunTestProgram(test::runner::Options),
@@ -103,7 +103,7 @@ fn run(arguments: &Arguments) -> anyhow::Result<()> {
         // Cargo starts it with the variables of the tested package, which do not lead to the workspace.
         Verb::RunTestProgram(options) => test::runner::run(options),
         Verb::Lint(options) => lint::run(&workspace()?, options),
-        Verb::Semver => semver::run(&workspace()?),
+        Verb::Semver(options) => semver::run(&workspace()?, options),
         Verb::Demo(options) => demo::run(&workspace()?, options),
         Verb::Test(options) => test::run(&workspace()?, options),
         Verb::Bench(options) => bench::run(&workspace()?, options),

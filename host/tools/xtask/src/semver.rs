@@ -32,6 +32,24 @@ const INTERNAL: [&str; 6] = [
 const RUSTDOC: &str = "#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc \"$@\" -Zunstable-options --output-format=json \
                        --document-private-items --document-hidden-items --cap-lints=allow\n";
 
+/// The tool's own manifest asks for optimised dependencies with all checks, which take minutes longer to compile.
+const QUICK_BUILD: [&str; 6] = [
+    "profile.dev.package.'*'.opt-level=0",
+    "profile.dev.package.'*'.debug-assertions=false",
+    "profile.dev.package.'*'.overflow-checks=false",
+    "profile.dev.package.'*'.codegen-units=1",
+    "profile.dev.debug=false",
+    "profile.dev.panic='abort'",
+];
+
+/// How much to do.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Options {
+    /// Only build `cargo-semver-checks`
+    #[arg(long)]
+    install: bool,
+}
+
 /// A library that a user's program can depend on.
 struct Library {
     /// The id of its package.
@@ -40,8 +58,11 @@ struct Library {
 }
 
 /// Fails if a program that compiled with the release may no longer compile.
-pub(crate) fn run(workspace: &Path) -> anyhow::Result<()> {
+pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let tool = install(workspace)?;
+    if options.install {
+        return Ok(());
+    }
     let (sources, released) = released(workspace)?;
     shell::step("reading the interfaces of this checkout");
     let current = workspace.join("target/semver");
@@ -77,9 +98,8 @@ fn install(workspace: &Path) -> anyhow::Result<PathBuf> {
     if !tool.is_file() {
         shell::step(&format!("installing {TOOL}"));
         let mut install = shell::cargo(workspace);
-        install.args(["install", "--locked", "--debug", TOOL]);
-        install.args(["--config", "profile.dev.package.'*'.opt-level=0"]);
-        install.args(["--config", "profile.dev.debug=false"]);
+        install.args(["install", "--locked", "--debug", "--quiet", TOOL]);
+        install.args(QUICK_BUILD.map(|setting| format!("--config={setting}")));
         shell::run(install.arg("--root").arg(&root))?;
     }
     Ok(tool)
