@@ -2,10 +2,11 @@
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
+use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::ops::Range;
 
 use anyhow::bail;
+use socket2::{Domain, Socket, Type};
 
 /// These are below the ports of outgoing connections, one of which could take the port of a server that is down.
 /// Ten rounds of the cluster tests take thousands of them.
@@ -52,8 +53,19 @@ pub fn free_ports(count: u16) -> anyhow::Result<u16> {
 /// Binds the UDP port of the same number as a lock. It holds across processes, and leaves the TCP port free.
 fn reserve(port: u16) -> io::Result<UdpSocket> {
     let lock = UdpSocket::bind((Ipv4Addr::LOCALHOST, port))?;
-    TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
+    probe(port)?;
     Ok(lock)
+}
+
+/// Fails if a server listens on the port.
+///
+/// A child that another thread is starting holds a copy of this socket for a moment. If the socket listened, that copy
+/// would keep the test's own server from the port.
+fn probe(port: u16) -> io::Result<Socket> {
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
+    socket.set_reuse_address(true)?;
+    socket.bind(&SocketAddr::from((Ipv4Addr::LOCALHOST, port)).into())?;
+    Ok(socket)
 }
 
 #[cfg(test)]
@@ -61,6 +73,17 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_probe_notices_a_server_and_keeps_none_from_its_port() -> anyhow::Result<()> {
+        let address = free_address()?;
+        let _held_by_a_child = probe(address.port())?;
+        let _server = std::net::TcpListener::bind(address)?;
+        let refused = probe(address.port()).map_err(|error| error.kind());
+        assert_eq!(refused.err(), Some(io::ErrorKind::AddrInUse));
+        Ok(())
+    }
 
     #[test]
     fn no_port_is_given_twice_although_nothing_listens_on_it() -> anyhow::Result<()> {
