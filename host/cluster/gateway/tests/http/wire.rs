@@ -78,7 +78,10 @@ async fn start(config: Config, rates: Rates) -> Server {
 
 impl Server {
     pub(crate) async fn connect(&self) -> TcpStream {
-        TcpStream::connect(self.address).await.unwrap()
+        let stream = TcpStream::connect(self.address).await.unwrap();
+        // Otherwise a request's body may wait 40 ms for the acknowledgement of its head.
+        stream.set_nodelay(true).unwrap();
+        stream
     }
 
     /// Sends bytes on a fresh connection and reads until the gateway closes it.
