@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 /// The versions of the commits in `tests/released/`.
-const RELEASED: [&str; 4] = ["0.1.0", "0.1.1", "0.1.2", "0.1.3"];
+const RELEASED: [&str; 5] = ["0.1.0", "0.1.1", "0.1.2", "0.1.3", "0.1.4"];
 
 /// Crates below `host/` that are not ours to number: the patches have the versions of the crates that they replace.
 const PATCHES: &str = "host/prove/patch/";
@@ -35,9 +35,9 @@ pub(super) fn check(workspace: &Path, files: &[String]) -> Vec<String> {
         Some(rest.split(['"', '\n']).next()?.to_owned())
     };
     let version = read(PROGRAM).unwrap_or_default();
-    if !version.starts_with("0.1.") || RELEASED.contains(&version.as_str()) {
+    if RELEASED.contains(&version.as_str()) {
         return vec![format!(
-            "{}: give the program a version within 0.1 that no release had",
+            "{}: give the program a version that no release had",
             PROGRAM.0
         )];
     }
@@ -68,7 +68,6 @@ mod tests {
             anyhow::Ok(check(folder.path(), &files).remove(0))
         };
         assert!(first_breach(["0.1.0"; 2])?.contains("no release had"));
-        assert!(first_breach(["0.2.0"; 2])?.contains("within 0.1"));
         assert!(first_breach(["0.1.9", "0.1.8"])?.starts_with("host/api/Cargo.toml: "));
         Ok(())
     }
