@@ -10,7 +10,7 @@ use crate::{Act, ArchiveMark, PluginSettings, REVOCATION_LEVEL, State};
 /// inside a command, or a field of the state, or that changes what a command does. The first
 /// release has 2. A new cluster has 0 until all its members have told the leader their build's
 /// level.
-pub const LEVEL: u32 = 12;
+pub const LEVEL: u32 = 13;
 
 // === impl ArchiveMark ===
 
