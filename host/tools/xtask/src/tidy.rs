@@ -30,7 +30,8 @@ const RUN_ON_REQUEST: [&str; 2] = [
 ];
 
 /// The only names at the top level, beside dotfiles and licences.
-const TOP_LEVEL: [&str; 13] = [
+const TOP_LEVEL: [&str; 14] = [
+    "CHANGELOG.md",
     "Cargo.toml",
     "Cargo.lock",
     "rust-toolchain.toml",

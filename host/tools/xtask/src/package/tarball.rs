@@ -7,7 +7,8 @@ use super::{Staging, put, readable};
 use crate::shell;
 
 /// What of the repository lies beside the program, and where it is from.
-const FILES: [(&str, &str); 3] = [
+const FILES: [(&str, &str); 4] = [
+    ("CHANGELOG.md", "CHANGELOG.md"),
     ("README.md", "README.md"),
     ("configs", "configs"),
     ("aureole.service", "deployments/packages/aureole.service"),
