@@ -57,8 +57,8 @@ jobs:
       # A cache for each suite would exceed GitHub's quota. Two suites save the dependencies that most others need.
       - uses: Swatinem/rust-cache@779680da715d629ac1d338a641029a2f4372abb5 # v2.8.2
         with:
-          shared-key: ${{ matrix.suite == 'interfaces' && 'interfaces' || 'core' }}
-          save-if: ${{ github.ref == 'refs/heads/main' && (matrix.suite == 'core' || matrix.suite == 'interfaces') }}
+          shared-key: ${{ matrix.suite == 'clippy' && 'clippy' || 'core' }}
+          save-if: ${{ github.ref == 'refs/heads/main' && (matrix.suite == 'core' || matrix.suite == 'clippy') }}
       - name: Let the tests install their tools with conda
         run: echo "$CONDA/condabin" >> "$GITHUB_PATH"
       # As root, because a skipped test fails the run, and some tests cut links and mount disks.

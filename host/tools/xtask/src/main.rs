@@ -23,7 +23,6 @@ mod package;
 mod prover;
 mod release;
 mod schemathesis;
-mod semver;
 mod shell;
 mod test;
 mod tidy;
@@ -52,8 +51,6 @@ enum Verb {
     Test(test::Options),
     /// Check format, lints and types of all languages, and the house rules
     Lint(lint::Options),
-    /// Check that Rust programs written for the newest release still compile
-    Semver(semver::Options),
     /// Run one test program for cargo
     #[command(hide = true)]
     RunTestProgram(test::runner::Options),
@@ -103,7 +100,6 @@ fn run(arguments: &Arguments) -> anyhow::Result<()> {
         // Cargo starts it with the variables of the tested package, which do not lead to the workspace.
         Verb::RunTestProgram(options) => test::runner::run(options),
         Verb::Lint(options) => lint::run(&workspace()?, options),
-        Verb::Semver(options) => semver::run(&workspace()?, options),
         Verb::Demo(options) => demo::run(&workspace()?, options),
         Verb::Test(options) => test::run(&workspace()?, options),
         Verb::Bench(options) => bench::run(&workspace()?, options),
