@@ -45,8 +45,8 @@ class AuditEntry(Document):
     act: str
     """The kind of act: `tenant_put`, `key_created`, `key_revoked`, `plugin_shared`, `plugin_retired`,
     `verifying_key_revoked`, `worker_trusted`, `member_added`, `member_removed`, `leader_moved`,
-    `certificate_signed`, `blobs_collected`, `archive_accepted`, `plugin_configured` or
-    `certificate_revoked`."""
+    `certificate_signed`, `blobs_collected`, `archive_accepted`, `plugin_configured`,
+    `restore_finished` or `certificate_revoked`."""
     actor: str
     """The actor: the public part of a key, the subject of a token, or the name in a certificate."""
     at: str

@@ -71,9 +71,9 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         }
         Command::SignPlugin(sign) => vec![Event::PluginChanged(sign.component)],
         Command::SharePlugin(share) => vec![Event::PluginChanged(share.component)],
-        // Either may have taken leases from revoked workers.
+        // These may have taken leases from revoked workers, or failed the tasks of a revoked key.
         Command::RecordAct(RecordAct {
-            act: Act::CertificateRevoked { .. },
+            act: Act::CertificateRevoked { .. } | Act::VerifyingKeyRevoked { .. },
             ..
         }) => vec![Event::Replaced],
         Command::NoteWorker(note) => {

@@ -417,6 +417,8 @@ pub fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
             let detail = format!("revoked {name}");
             (Some(what.to_string()), detail.trim_end().to_owned())
         }
+        Act::RestoreFinished { .. } => (None, "released the held credentials".to_owned()),
+        Act::TenantSuspended { tenant } => (Some(tenant.to_string()), "suspended".to_owned()),
         Act::BlobsCollected {
             blobs,
             bytes,

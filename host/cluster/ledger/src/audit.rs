@@ -125,6 +125,16 @@ pub enum Act {
         /// The name in the certificate; empty for a token, or if it is unknown.
         name: String,
     },
+    /// An operator released the credentials that a restore had held. Recording the act is what makes the change.
+    RestoreFinished {
+        /// This covers every restore up to this time.
+        through: Millis,
+    },
+    /// Repeats a suspension after a restore. The trail gets a [`Self::TenantPut`] for it.
+    TenantSuspended {
+        /// The tenant.
+        tenant: TenantId,
+    },
 }
 
 /// The newest acts, up to the ledger's limit, and the acts that are not archived yet.
@@ -200,7 +210,7 @@ impl Act {
     /// Returns the act's name.
     pub const fn name(&self) -> &'static str {
         match self {
-            Self::TenantPut { .. } => "tenant_put",
+            Self::TenantPut { .. } | Self::TenantSuspended { .. } => "tenant_put",
             Self::KeyCreated { .. } => "key_created",
             Self::KeyRevoked { .. } => "key_revoked",
             Self::PluginShared { .. } => "plugin_shared",
@@ -215,6 +225,7 @@ impl Act {
             Self::ArchiveAccepted { .. } => "archive_accepted",
             Self::PluginConfigured { .. } => "plugin_configured",
             Self::CertificateRevoked { .. } => "certificate_revoked",
+            Self::RestoreFinished { .. } => "restore_finished",
         }
     }
 }

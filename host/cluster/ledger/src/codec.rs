@@ -39,18 +39,19 @@ const _: () = assert!(
 /// version writes for empty values. `None` for an unsupported version.
 const fn lacking(version: u16) -> Option<&'static [u8]> {
     match version {
-        LEVEL_0_VERSION => Some(&[0; 22]),
-        8 | 9 => Some(&[0; 20]),
-        10 => Some(&[0; 19]),
-        11 => Some(&[0; 18]),
-        12 => Some(&[0; 16]),
-        13 => Some(&[0; 15]),
-        14 => Some(&[0; 12]),
-        15 => Some(&[0; 11]),
-        16 => Some(&[0; 8]),
-        17 => Some(&[0; 5]),
-        18 => Some(&[0; 3]),
-        19 | STATE_VERSION => Some(&[]),
+        LEVEL_0_VERSION => Some(&[0; 23]),
+        8 | 9 => Some(&[0; 21]),
+        10 => Some(&[0; 20]),
+        11 => Some(&[0; 19]),
+        12 => Some(&[0; 17]),
+        13 => Some(&[0; 16]),
+        14 => Some(&[0; 13]),
+        15 => Some(&[0; 12]),
+        16 => Some(&[0; 9]),
+        17 => Some(&[0; 6]),
+        18 => Some(&[0; 4]),
+        19 => Some(&[0; 1]),
+        STATE_VERSION => Some(&[]),
         _ => None,
     }
 }

@@ -12,6 +12,9 @@ use crate::{Act, ArchiveMark, PluginSettings, REVOCATION_LEVEL, State};
 /// level.
 pub const LEVEL: u32 = 13;
 
+/// The level from which an operator can finish a restore.
+pub const RESTORE_LEVEL: u32 = 13;
+
 // === impl ArchiveMark ===
 
 impl ArchiveMark {
@@ -40,6 +43,7 @@ impl Act {
             Self::ArchiveAccepted { .. } => ArchiveMark::LEVEL,
             Self::PluginConfigured { .. } => PluginSettings::LEVEL,
             Self::CertificateRevoked { .. } => REVOCATION_LEVEL,
+            Self::RestoreFinished { .. } | Self::TenantSuspended { .. } => RESTORE_LEVEL,
         }
     }
 }

@@ -59,7 +59,7 @@ pub use ids::{
     WebhookId, WorkerId,
 };
 pub use key::KeyRecord;
-pub use level::LEVEL;
+pub use level::{LEVEL, RESTORE_LEVEL};
 pub use outage::Outage;
 pub use outcome::{LogLeaf, Outcome, Refusal};
 pub use placement::{WorkerHealth, WorkerView};

@@ -128,6 +128,8 @@ pub(crate) struct Facts {
     pub(crate) readers: readers::Readers,
     /// Revoked certificates, and the certificates of workers.
     pub(crate) certificates: Certificates,
+    /// Restores up to this time hold no credentials any more.
+    pub(crate) restores_finished: Millis,
 }
 
 /// A ceremony's public parameters, for circuits of up to 2^k rows.

@@ -55,6 +55,9 @@ impl RecordAct {
         };
         let max = SUBJECT_BYTES_MAX as u64;
         within("bytes of an audit entry's subject", subject as u64, max)?;
+        if let Some(step) = self.finish_restore(state) {
+            return step;
+        }
         if let Act::CertificateRevoked { what, .. } = self.act {
             state.revoke(what, self.at)?;
         }

@@ -1,9 +1,12 @@
-//! Restores from a backup, after which the log of proofs goes on under a new key.
+//! Restores from a backup: the log of proofs goes on under a new key, and an operator repeats later revocations.
 
 use serde::{Deserialize, Serialize};
 
-use super::Step;
-use crate::{Millis, Outcome, State};
+use super::{PutTenant, RecordAct, RevokeKey, RevokeVerifyingKey, Step};
+use crate::{Act, Millis, Outcome, RESTORE_LEVEL, Refusal, Revocation, State};
+
+/// The reason of a repeated revocation. The first reason was lost with the ledger.
+const REPEATED: &str = "it was revoked before the cluster was restored from a backup";
 
 /// Where the log of proofs was last restored. Every member derives the log's key from it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,9 +40,68 @@ impl BranchLog {
     }
 }
 
+// === impl RecordAct ===
+
+impl RecordAct {
+    /// Carries out the acts with which an operator finishes a restore. Unlike commands, acts can come from a follower.
+    /// Returns `None` if the act is still to be recorded.
+    pub(super) fn finish_restore(&self, state: &mut State) -> Option<Step> {
+        if state.level() < RESTORE_LEVEL {
+            return None;
+        }
+        let (actor, now) = (self.actor.clone(), self.at.max(state.time()));
+        match self.act {
+            Act::KeyRevoked { key } => Some(RevokeKey { key, actor, now }.apply(state)),
+            Act::TenantSuspended { ref tenant } => {
+                let suspend = PutTenant {
+                    tenant: tenant.clone(),
+                    weight: None,
+                    quotas: None,
+                    suspended: Some(true),
+                    actor,
+                    now,
+                };
+                Some(suspend.apply(state))
+            }
+            Act::VerifyingKeyRevoked { key } => {
+                let revoke = RevokeVerifyingKey {
+                    key,
+                    reason: REPEATED.to_owned(),
+                    actor,
+                    now,
+                };
+                match revoke.apply(state) {
+                    // Its circuit came after the backup, and may be uploaded again.
+                    Err(Refusal::UnknownVerifyingKey(_)) => {
+                        let revocation = Revocation {
+                            key,
+                            reason: revoke.reason,
+                            at: now,
+                        };
+                        state.facts_mut().revocations.insert(key, revocation);
+                        None
+                    }
+                    step => Some(step),
+                }
+            }
+            Act::RestoreFinished { through } => {
+                let finished = &mut state.facts_mut().restores_finished;
+                *finished = through.max(*finished);
+                None
+            }
+            _ => None,
+        }
+    }
+}
+
 // === impl State ===
 
 impl State {
+    /// Says whether an operator has finished the restore of this time.
+    pub const fn has_finished_restore(&self, restored_at: Millis) -> bool {
+        restored_at <= self.facts().restores_finished
+    }
+
     /// Returns the newest branch of the log of proofs; `None` if the cluster was never restored.
     pub const fn log_branch(&self) -> Option<LogBranch> {
         self.facts().log_branch
