@@ -107,6 +107,14 @@ scripts() {
     local all
     mapfile -t all < <(find . -name '*.sh' | sort)
     check "${#all[@]} scripts: shellcheck" shellcheck "${all[@]}"
+    # Only the rule runs here, and it opens no connection.
+    local url rule=(env "AUREOLE_PLAIN_HTTP=registry:5000, mesh:80" bash scripts/curl-safely.sh)
+    for url in https://proofs.example http://127.0.0.1:8080/ 'http://[::1]' http://mesh:80; do
+        check "scripts: a key may go to $url" "${rule[@]}" "$url"
+    done
+    for url in http://proofs.example proofs.example http://127.0.0.1.example http://localhost@mesh http://mesh:81; do
+        check "scripts: no key goes to $url" refused "${rule[@]}" "$url"
+    done
 }
 
 yaml() {
@@ -180,6 +188,7 @@ helm_() {
             kubernetes/references.py "$work/templated-$environment.yaml" "$work/own.yaml"
         check "helm/$environment: schema of ${kubernetes_versions[-1]}" kubernetes-validate \
             -k "${kubernetes_versions[-1]}" --strict "$work/own.yaml"
+        check "helm/$environment: the gateways serve only HTTPS" serves_https "$work/templated-$environment.yaml"
         kubectl kustomize "kubernetes/$environment" > "$work/kustomized-$environment.yaml"
         check "helm/$environment: the same objects as kustomize" \
             helm/same.py "$work/kustomized-$environment.yaml" "$work/templated-$environment.yaml"
@@ -192,7 +201,7 @@ helm_() {
         'dns.networks={office}' coordinator.zones=three gateway.ingress.enabled=true 'pods.imagePullSecrets={registry}' \
         worker.pods.tolerance=1 worker.resources.requests.cpu=null \
         gateway.config.http.listen=0.0.0.0:80 worker.config.slots=2 worker.graceSeconds=20 worker.minReplicas=0 \
-        worker.keda.prometheus=prometheus:9090; do
+        worker.keda.prometheus=prometheus:9090 gateway.plainHttp=true,gateway.tlsSecret=api; do
         check "helm: $values is refused" refused helm template aureole helm/aureole --set "$values"
     done
     check "helm: without PostgreSQL and Redis" sh -c "helm template aureole helm/aureole --set archive.url=null \
@@ -220,7 +229,8 @@ helm_() {
     compare "more configuration" "--set coordinator.config.archive.buffer_tasks=50000 \
         --set coordinator.config.archive\\\\.keep_states.failed=30d --set gateway.config.access.key_rate=100 \
         --set gateway.config.http.idle_ms=90000 --set worker.config.worker.slots=2 --set worker.config.log.filter=debug"
-    compare "HTTPS" "--set gateway.tlsSecret=api"
+    compare "plain HTTP" "--set gateway.plainHttp=true" ../plain-http
+    compare "a certificate of another authority" "--set gateway.tlsSecret=api"
     check "helm: only the gateways' probe uses it" test "$(grep -c 'scheme: HTTPS' "$work/with-values.yaml")" -eq 1
     compare "other origins" "--set gateway.origins={https://app.example}"
     check "helm: the gateways allow them" grep -qF 'origins = ["https://app.example"]' "$work/with-values.yaml"
@@ -248,6 +258,10 @@ helm_() {
     helm_apply
 }
 
+# serves_https RENDERED
+# shellcheck disable=SC2317  # `check` calls it.
+serves_https() { grep -q '^ *tls = true$' "$1" && grep -q 'port: 443, targetPort: http' "$1" && ! grep 'port: 80,' "$1"; }
+
 # The job that runs `aureole apply`.
 helm_apply() {
     local file=apply.file=$work/cluster.toml rendered=$work/with-values.yaml
@@ -255,6 +269,9 @@ helm_apply() {
     compare "a file to apply" "--set-file $file"
     check "helm: the job mounts no coordinator's volume" refused grep -q claimName "$rendered"
     check "helm: only one policy opens the internet" test "$(grep -c 'cidr: 0.0.0.0/0' "$rendered")" -eq 1
+    check "helm: the job calls the gateways with HTTPS" grep -qF -- --url=https://aureole-gateway "$rendered"
+    compare "a file to apply and plain HTTP" "--set-file $file --set gateway.plainHttp=true,apply.plainHttp={registry:5000}"
+    check "helm: the job names the exception" grep -qF '"value":"registry:5000,aureole-gateway"' "$rendered"
     compare "settings for the job's pod" "--set-file $file --set apply.pods.annotations.sidecar=none"
     check "helm: only the job gets them" test "$(grep -c '"sidecar":"none"' "$rendered")" -eq 1
     printf '[[ceremony]]\nname = "hermez"\n' >> "$work/cluster.toml"
@@ -360,7 +377,11 @@ bootstrap_compose() {
     find "$work/volumes/coordinator-2" -mindepth 1 -delete
     check "bootstrap/compose: a lost volume is refilled" compose_init "$bin" "" refill coordinator-2
     check "bootstrap/compose: all coordinators have the last URL" has_store s3://bucket/two
+    local exposed="127.0.0.1:8080 0.0.0.0:8081"
+    AUREOLE_PUBLISHED=$exposed check "bootstrap/compose: plain HTTP is not published" refused compose_init "$bin" ""
+    AUREOLE_PUBLISHED=$exposed AUREOLE_SCHEME=http check "bootstrap/compose: unless it is asked for" compose_init "$bin" ""
     check "bootstrap/compose: HTTPS is turned on" compose_init "$bin" "" https proofs.example
+    AUREOLE_PUBLISHED=$exposed check "bootstrap/compose: HTTPS is published" compose_init "$bin" ""
     find "$work/volumes/gateway-2" -mindepth 1 -delete
     check "bootstrap/compose: a gateway's volume is refilled" compose_init "$bin" "" refill gateway-2
     check "bootstrap/compose: it serves HTTPS again" sh -c "cd $work/volumes/gateway-2 && grep -x 'tls = true' node.toml \
@@ -371,6 +392,8 @@ bootstrap_compose() {
     done
     check "bootstrap/compose: the new authority has signed the API's certificate" \
         openssl verify -CAfile "$work/volumes/admin/ca.pem" "$work/volumes/gateway-2/tls/api.pem"
+    rm "$work"/volumes/{ca.key,ca.pem,complete}
+    check "bootstrap/compose: a lost volume of the authority founds no second cluster" refused compose_init "$bin" ""
 }
 
 bootstrap() {
@@ -383,12 +406,15 @@ bootstrap() {
         test -s "$work/cluster/admin/admin.key" -a -s "$work/cluster/admin/admin.hash"
     for environment in "${environments[@]}"; do
         check "bootstrap/$environment: the secrets are made" sh -c "{ kubectl kustomize kubernetes/$environment && echo --- \
-            && kubernetes/secrets.sh $work/cluster $(namespace "$environment"); } > $work/whole.yaml"
+            && AUREOLE_BIN=$bin kubernetes/secrets.sh $work/cluster $(namespace "$environment"); } > $work/whole.yaml"
         # Fails where a pod mounts what no secret has.
         check "bootstrap/$environment: the pods find what they mount" \
             sh -c "kubernetes/try.py $work/whole.yaml $work/files-$environment > $work/whole-compose.yaml"
         check "bootstrap/$environment: and run as containers" "${command[@]}" -f "$work/whole-compose.yaml" config --quiet
     done
+    check "bootstrap: the gateways' certificate is valid for their service" openssl verify \
+        -CAfile "$work/cluster/admin/ca.pem" -verify_hostname aureole-gateway "$work/files-prod/secret/aureole-gateway/api.pem"
+    check "bootstrap: secrets.sh keeps that certificate" cmp "$work"/files-{dev,prod}/secret/aureole-gateway/api.key
     bootstrap_compose "$bin"
 }
 

@@ -17,7 +17,8 @@ services:
       AUREOLE_URL: ${AUREOLE_SCHEME:-http}://gateway-1:8080
       AUREOLE_CA_FILE: /admin/ca.pem
       AUREOLE_KEY_FILE: /admin/admin.key
-      AUREOLE_PLAIN_HTTP: ${AUREOLE_PLAIN_HTTP:-}
+      # Docker's network does not leave this machine.
+      AUREOLE_PLAIN_HTTP: gateway-1:8080,${AUREOLE_PLAIN_HTTP:-}
       DOCKER_CONFIG: /apply/.docker
     # It reaches the gateways and the registries, and no coordinator.
     networks: [public]

@@ -63,6 +63,10 @@ services:
     network_mode: none
     entrypoint: [/bin/sh, /init.sh]
     command: []
+    environment:
+      # It refuses to publish gateways without HTTPS beyond loopback, unless AUREOLE_SCHEME is http.
+      AUREOLE_PUBLISHED: ${AUREOLE_LISTEN:-127.0.0.1:8080} ${AUREOLE_LISTEN_2:-127.0.0.1:8081}
+      AUREOLE_SCHEME: ${AUREOLE_SCHEME:-}
     volumes:
       - ./init.sh:/init.sh:ro
       - authority:/cluster

@@ -24,8 +24,8 @@ home=/var/lib/aureole
 
 refuse() { echo "$1" >&2; exit 1; }
 
-# fresh FILE: writes a random password that only the file's owner can read.
-fresh() { (umask 077 && head -c 32 /dev/urandom | od -An -tx1 | tr -d ' \n' > "$1"); }
+# fresh FILE: writes a random password that only the file's owner can read. A server may already use an existing one.
+fresh() { [ -s "$1" ] || (umask 077 && head -c 32 /dev/urandom | od -An -tx1 | tr -d ' \n' > "$1"); }
 
 # put FILE KEY [VALUE]: removes a dotted key or table from a node.toml, and adds it again if there is a value.
 # It expects the form that `aureole cluster init` writes: tables with headers, and each value on one line.
@@ -220,6 +220,33 @@ object_store() {
     done
 }
 
+# Refuses a gateway that other machines could call without TLS. The services start only after this script.
+check_published() {
+    [ "${AUREOLE_SCHEME:-}" != http ] || return 0
+    number=0
+    for address in ${AUREOLE_PUBLISHED:-}; do
+        number=$((number + 1))
+        file=$dir/gateway-$number/node.toml
+        case $address in 127.*:* | '[::1]':*) continue ;; esac
+        [ -e "$file" ] || continue
+        sed -n '/^\[http\]/,/^\[/p' "$file" | grep -Eq '^(tls = true|certificate_file = )' \
+            || refuse "gateway-$number would take API keys at $address without TLS: run 'init https HOST,...' and set \
+AUREOLE_SCHEME=https, or set AUREOLE_SCHEME=http if a proxy adds TLS"
+    done
+}
+
+# What each `up` ends with.
+finish() {
+    more_workers
+    object_store
+    # apply-ceremonies.yaml mounts this folder, so it must exist.
+    if [ -e "$dir/coordinator-1/node.toml" ]; then
+        mkdir -p "$dir/coordinator-1/params"
+        chown 10001:10001 "$dir/coordinator-1/params"
+    fi
+    check_published
+}
+
 if [ $# -gt 0 ]; then
     [ -e "$dir/complete" ] || refuse "there is no cluster yet"
     verb=$1
@@ -238,9 +265,11 @@ if [ $# -gt 0 ]; then
 fi
 if [ -e "$dir/complete" ]; then
     echo "the cluster already exists"
-    more_workers
-    object_store
+    finish
     exit 0
+fi
+if [ ! -e "$dir/ca.key" ] && [ -e "$dir/admin/ca.pem" ]; then
+    refuse "the volume authority is empty, but the others hold a cluster: restore it, or start with 'up --no-deps SERVICE...'"
 fi
 if [ -e "$dir/ca.key" ]; then
     refuse "the creation of the cluster was interrupted: remove the volumes with 'docker compose down --volumes'"
@@ -291,4 +320,4 @@ owned coordinator-1 coordinator-2 coordinator-3 gateway-1 gateway-2 worker-1 wor
 chown -R 999:999 "$dir/services/archive" "$dir/services/cache"
 chown -R 472:0 "$dir/services/grafana"
 touch "$dir/complete"
-object_store
+finish

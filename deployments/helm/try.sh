@@ -130,6 +130,8 @@ restricted() {
 values="--values deployments/helm/aureole/values-dev.yaml --set services.postgresImage=localhost/postgres:trial"
 # Each new pod makes public parameters up to this k.
 values+=" --set services.redisImage=localhost/redis:trial --set config.kMax=12"
+# As a release of the earlier chart, whose callers move to HTTPS after the upgrade.
+values+=" --set gateway.plainHttp=true"
 
 installs() {
     eval "$(block 'N=aureole-coordinator')"
@@ -234,18 +236,11 @@ declares() {
     "$AUREOLE_BIN" --url "$url" --key-file D/admin/admin.key prove range --example -o declared
 }
 
-# Puts a new certificate for the gateways' service into a secret, as cert-manager would.
-https_secret() {
-    "$AUREOLE_BIN" cluster certificate --dir D --role gateway --name api --out api --https "aureole-gateway,$service"
-    k create secret generic aureole-https --type kubernetes.io/tls --from-file tls.crt=api/api.pem \
-        --from-file tls.key=api/api.key --from-file ca.crt=D/admin/ca.pem --dry-run=client --output yaml \
-        | k apply --filename -
-}
-
 secures() {
-    https_secret
+    "$AUREOLE_BIN" cluster certificate --dir D --role gateway --name gateway --out D/gateway/tls --https "aureole-gateway,$service"
+    deployments/kubernetes/secrets.sh D aureole | kubectl apply --filename -
     helm upgrade aureole deployments/helm/aureole --namespace aureole --reuse-values --wait --timeout 10m \
-        --set gateway.tlsSecret=aureole-https
+        --set gateway.plainHttp=false
     k logs job/aureole-apply | grep '0 changed, 1 unchanged'
     await has_plugin
     serves
@@ -264,13 +259,20 @@ restarts() {
 renews() {
     local before name=aureole-coordinator-0
     before=$(restarts)
-    https_secret
     "$AUREOLE_BIN" cluster certificate --dir D --role coordinator --name coordinator-1 --out D/coordinator-1/tls
-    eval "$(block 'aureole cluster certificate --dir D --role gateway --name gateway --out')"
-    await shows "$service:443" api/api.pem
-    await shows "$(k get pod "$name" --output 'jsonpath={.status.podIP}'):7400" D/coordinator-1/tls/node.pem
+    eval "$(block 'aureole cluster certificate --dir D --role gateway --name gateway --out' -e "s|^aureole|$AUREOLE_BIN|")"
+    await shows "$service:443" D/gateway/tls/api.pem
     keep "$(submit 2000000)"
     [ "$(restarts)" = "$before" ]
+    # A coordinator keeps its files until it restarts.
+    is_whole
+    eval "$(block 'kubectl rollout restart --namespace aureole statefulset')"
+    await shows "$(k get pod "$name" --output 'jsonpath={.status.podIP}'):7400" D/coordinator-1/tls/node.pem
+}
+
+has_only_its_key() {
+    k exec aureole-coordinator-1 -- bash -c 'shopt -s globstar dotglob; cat /run/aureole/**/*node.key' \
+        | cmp - D/coordinator-2/tls/node.key
 }
 
 mkdir answers bin proofs
@@ -283,6 +285,7 @@ step "Kubernetes $(kubelet --version | cut -d ' ' -f 2) refuses an unconfined po
 step "the chart installs the released program on two cores" installs
 service=$(k get service aureole-gateway --output 'jsonpath={.spec.clusterIP}')
 url=http://$service
+export AUREOLE_PLAIN_HTTP=$service
 step "it takes a plugin, and proves" first_proof
 step "it passes the ten checks of a cluster" serves
 (trap '[ -e stopped ] || touch failed' EXIT; client) > log/client 2>&1 &
@@ -296,5 +299,6 @@ step "the chart installs a plugin from a registry, and a second run changes noth
 url=https://$service
 export CURL_CA_BUNDLE=$PWD/D/admin/ca.pem
 step "the chart turns HTTPS on, with its probes and its job" secures
-step "pods take new certificates from their secrets without a restart" renews
+step "gateways take new certificates at once, and coordinators when they restart" renews
+step "a coordinator's pod has only its own key" has_only_its_key
 step "every line of the pods' logs is JSON" logs_json

@@ -7,6 +7,7 @@
 - Every pod can resolve names, also by an address that is no pod's, and reaches the ports of PostgreSQL and Redis
   that its configuration names.
 - Only coordinators have credentials of the object store. They reach its port, and workers do only with `direct`.
+- A pod mounts no coordinator's key but its own.
 - Every pod is confined, has probes, keeps off machines that are meant for others, and is made anew when its
   configuration changes.
 - Coordinators on machines of their own must also stand in zones of their own.
@@ -88,6 +89,17 @@ def unconfined(name: str, pod: Item) -> Iterator[str]:
         )
         if not confined or "memory" not in container.get("resources", {}).get("limits", {}):
             yield f"{name}: container {container['name']} is not confined"
+
+
+def others_keys(name: str, pod: Item) -> Iterator[str]:
+    """Yields the mounts through which a pod can read the key of a coordinator that it does not run."""
+    spec = pod["spec"]
+    shared = {volume["name"] for volume in spec["volumes"]
+              if volume.get("secret", {}).get("secretName") == "aureole-coordinator"}
+    for container in spec["containers"] + spec.get("initContainers", []):
+        for mount in container.get("volumeMounts", []):
+            if mount["name"] in shared and not mount.get("subPathExpr", "").startswith("$(POD_NAME)/"):
+                yield f"{name}: {mount['mountPath']} shows the keys of other coordinators"
 
 
 def unwatched(name: str, pod: Item) -> Iterator[str]:
@@ -217,6 +229,7 @@ def wrong_pod(name: str, pod: Item, objects: list[Item]) -> Iterator[str]:
     """Yields what is wrong with the pods of a set, such as `Deployment/aureole-worker`."""
     labels, of = pod["metadata"]["labels"], name.split("/")[1]
     yield from unconfined(name, pod)
+    yield from others_keys(name, pod)
     yield from unwatched(name, pod)
     yield from unresolved(name, pod, objects)
     yield from stale(name, pod)
@@ -291,6 +304,7 @@ def wrong(objects: list[Item]) -> Iterator[str]:
         name = f"Job/{job['metadata']['name']}"
         pods[name] = job["spec"]["template"]
         yield from unconfined(name, pods[name])
+        yield from others_keys(name, pods[name])
         yield from unresolved(name, pods[name], objects)
     for item in objects:
         yield from wrong_object(item, pods)

@@ -5,11 +5,14 @@
 #     aureole-coordinator-0.aureole-coordinator:7400,aureole-coordinator-1.aureole-coordinator:7400,aureole-coordinator-2.aureole-coordinator:7400
 #   aureole cluster certificate --dir D --role gateway --name gateway --out D/gateway/tls
 #   aureole cluster certificate --dir D --role worker --name worker --out D/worker/tls
-#   (umask 077; mkdir -p D/services; openssl rand -hex 32 > D/services/archive.password; openssl rand -hex 32 > D/services/cache.password)
+#   (umask 077; set -C; mkdir -p D/services; openssl rand -hex 32 > D/services/archive.password; openssl rand -hex 32 > D/services/cache.password)
 #   deployments/kubernetes/secrets.sh D NAMESPACE | kubectl apply -f -
 #
 # For existing servers, write their passwords into the two files, and the CA of PostgreSQL's certificate into
 # D/services/archive.ca.pem. Without Redis, omit `cache.password`. Without PostgreSQL and Redis, omit both.
+#
+# If D/gateway/tls has no certificate for HTTPS, it makes one with `aureole` (or AUREOLE_BIN), for the names of the
+# gateways' service. It replaces no file.
 #
 # With the file of an API key as a third argument, it also prints the secret aureole-apply for the chart's job.
 #
@@ -33,6 +36,19 @@ identity() {
     done
 }
 
+# The command also makes a gateway's own certificate, which must not replace the one in use.
+https() {
+    local service=aureole-gateway tls=$dir/gateway/tls
+    if [ -e "$tls/api.pem" ] || [ -e "$tls/api.key" ] || [ ! -d "$tls" ]; then return; fi
+    [ -r "$dir/ca.key" ] || { echo "$dir/ca.key is missing, and the gateways' certificate for HTTPS needs it" >&2; exit 1; }
+    made=$(mktemp -d "$dir/.https.XXXXXX")
+    trap 'rm -rf "$made"' EXIT
+    "${AUREOLE_BIN:-aureole}" cluster certificate --dir "$dir" --role gateway --name gateway --out "$made" \
+        --https "$service,$service.$namespace,$service.$namespace.svc,$service.$namespace.svc.cluster.local" > /dev/null
+    mv "$made/api.key" "$made/api.pem" "$tls"
+}
+
+https
 files=()
 for number in 1 2 3 4 5 6 7; do
     home=$dir/coordinator-$number
@@ -50,7 +66,7 @@ secret aureole-coordinator "${files[@]}"
 for role in gateway worker; do
     files=()
     identity "" "$dir/$role/tls"
-    [ "$role" = worker ] || files+=("--from-file=admin.hash=$dir/admin/admin.hash")
+    [ "$role" = worker ] || files+=("--from-file=$dir/"{admin/admin.hash,gateway/tls/api.pem,gateway/tls/api.key})
     echo "---"
     secret "aureole-$role" "${files[@]}"
 done

@@ -32,7 +32,7 @@ else
     exit 2
 fi
 export AUREOLE_PORT=${AUREOLE_PORT:-18080}
-url=http://127.0.0.1:$AUREOLE_PORT
+url=https://127.0.0.1:$AUREOLE_PORT
 
 work=$(mktemp -d)
 compose+=(--file "$work/compose.yaml")
@@ -63,9 +63,10 @@ jq --arg aureole "${AUREOLE_IMAGE:-aureole}" --arg postgres "${AUREOLE_POSTGRES_
         elif startswith("redis:") then other($redis) else $aureole end)' "$work/rendered.json" > "$work/compose.yaml"
 "${compose[@]}" --progress quiet up --detach
 
+export CURL_CA_BUNDLE=$work/D/admin/ca.pem
 for port in "$AUREOLE_PORT" $((AUREOLE_PORT + 1)); do
     for _ in $(seq 120); do
-        ! curl --silent --fail --max-time 5 --output /dev/null "http://127.0.0.1:$port/health/ready" || continue 2
+        ! curl --silent --fail --max-time 5 --output /dev/null "https://127.0.0.1:$port/health/ready" || continue 2
         sleep 1
     done
     echo "FAIL the gateway at port $port does not become ready" >&2

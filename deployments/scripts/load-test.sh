@@ -22,9 +22,6 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 url=${AUREOLE_URL:-http://127.0.0.1:8080}
 count=100 seconds=60 parallel=4 remote=no query='?wait=60s' good='^200$' what=proofs
 key_file=${AUREOLE_KEY_FILE:-${AUREOLE_SERVICES:-$root/target/services}/admin/admin.key}
-# Bypass any HTTP proxy for loopback addresses: the proxy could not reach them, and it would see the key.
-others=${no_proxy:-${NO_PROXY:-}}
-[ "$others" = '*' ] || export no_proxy="$others,localhost,127.0.0.1,::1"
 
 refuse() { echo "$1" >&2; exit 2; }
 
@@ -49,6 +46,8 @@ url=${url%/}
 if [ "$remote" = no ] && ! [[ $url =~ ^https?://(localhost|127\.[0-9]+\.[0-9]+\.[0-9]+|\[::1\])(:[0-9]+)?$ ]]; then
     refuse "$url is not this machine's loopback interface; use --remote if you are allowed to load-test that machine"
 fi
+# shellcheck source=/dev/null
+. "$root/deployments/scripts/curl-safely.sh" "$url"
 for tool in curl awk sort; do
     command -v "$tool" > /dev/null || refuse "$tool is missing: install it with the system's package manager"
 done

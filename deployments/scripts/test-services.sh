@@ -7,6 +7,7 @@
 # URL               default: $AUREOLE_URL, else http://127.0.0.1:8080
 # AUREOLE_KEY       an API key with the role admin or author, to upload and prove
 # AUREOLE_KEY_FILE  a file with the key, instead of AUREOLE_KEY; default: where start-services.sh leaves the first key
+# AUREOLE_CA_FILE   the authority of the API's certificate; AUREOLE_PLAIN_HTTP: hosts that may get the key without TLS
 # AUREOLE_PLUGIN    the first-party plugin merkle; default: target/plugins/merkle.wasm, which
 #                   `cargo xtask plugins` makes
 #
@@ -19,9 +20,8 @@ url=${1:-${AUREOLE_URL:-http://127.0.0.1:8080}}
 plugin=${AUREOLE_PLUGIN:-$root/target/plugins/merkle.wasm}
 key_file=${AUREOLE_KEY_FILE:-${AUREOLE_SERVICES:-$root/target/services}/admin/admin.key}
 api=$url/api/v1
-# Bypass any HTTP proxy for loopback addresses: the proxy could not reach them, and it would see the key.
-others=${no_proxy:-${NO_PROXY:-}}
-[ "$others" = '*' ] || export no_proxy="$others,localhost,127.0.0.1,::1"
+# shellcheck source=/dev/null
+. "$root/deployments/scripts/curl-safely.sh" "$url"
 leaf0=0x1234567890abcdef1234567890abcdef1234567890abcdef1234567890abcdef
 leaf1=0xfedcba0987654321fedcba0987654321fedcba0987654321fedcba0987654321
 # What the plugin's own native reference computes for these two leaves.

@@ -222,10 +222,12 @@ gateway:
   trustedProxies: []
   # The origins whose web pages may call the API (CORS), such as https://app.example.
   origins: []
-  # A secret of the type kubernetes.io/tls, such as cert-manager's. With it the gateways serve only HTTPS, at port 443
-  # of their service. For apply.file it also needs ca.crt, and must be valid for the name aureole-gateway. An ingress
-  # controller must be told to use HTTPS towards the service, usually by an annotation.
+  # The gateways serve HTTPS at port 443 of their service, with a certificate that secrets.sh makes. To use another,
+  # name a secret of the type kubernetes.io/tls, such as cert-manager's. For apply.file that also needs ca.crt, and must
+  # be valid for the name aureole-gateway.
   tlsSecret: null
+  # Serve plain HTTP at port 80 instead, where a service mesh encrypts the traffic. Callers then need AUREOLE_PLAIN_HTTP.
+  plainHttp: false
   # Annotations of the service, for example for a load balancer controller.
   serviceAnnotations: {}
   # External access through an ingress controller that terminates TLS. List its namespace in clientNamespaces.
@@ -236,7 +238,7 @@ gateway:
     host: null
     # The secret with the host's certificate; null where the controller has it from elsewhere.
     tlsSecret: null
-    # For the controller, such as its limit on bodies: uploads have up to 8 MiB.
+    # For the controller: it must use HTTPS towards the service, and allow bodies of 8 MiB for uploads.
     annotations: {}
   resources:
     requests: {cpu: 400m, memory: 1Gi}

@@ -68,12 +68,11 @@ spec:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
           ports:
             - {name: internal, containerPort: 7400}
-            - {name: http, containerPort: 8080}
             - {name: metrics, containerPort: 9464}
           # A member first reads its snapshot and log, then finds the others.
           startupProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 5, failureThreshold: 36}
           livenessProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-          readinessProbe: {httpGet: {path: /health/ready, port: http}, periodSeconds: 5, timeoutSeconds: 5}
+          readinessProbe: {httpGet: {path: /health/ready, port: metrics}, periodSeconds: 5, timeoutSeconds: 5}
           resources:
             requests: {cpu: 500m, memory: 1Gi}
             limits: {memory: 4Gi}
@@ -84,10 +83,14 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/aureole}
             - {name: config, mountPath: /etc/aureole, readOnly: true}
-            # Its own files, of those in the secret.
-            - {name: tls, mountPath: /run/aureole/tls, subPathExpr: $(POD_NAME), readOnly: true}
-            # Kubernetes never updates a subPath, so the certificates come from a mount of the whole secret.
-            - {name: tls, mountPath: /run/aureole/certificates, readOnly: true}
+            # Only its own files, of those in the secret. Kubernetes never updates a subPath, so new ones need a restart.
+            # Each is mounted alone, because a change of the secret would empty a mounted folder.
+            - {name: tls, mountPath: /run/aureole/tls/ca.pem, subPathExpr: $(POD_NAME)/ca.pem, readOnly: true}
+            - {name: tls, mountPath: /run/aureole/tls/node.pem, subPathExpr: $(POD_NAME)/node.pem, readOnly: true}
+            - {name: tls, mountPath: /run/aureole/tls/node.key, subPathExpr: $(POD_NAME)/node.key, readOnly: true}
+            - {name: tls, mountPath: /run/aureole/tls/secret, subPathExpr: $(POD_NAME)/secret, readOnly: true}
+            - {name: tls, mountPath: /run/aureole/tls/log.key, subPathExpr: $(POD_NAME)/log.key, readOnly: true}
+            - {name: tls, mountPath: /run/aureole/tls/admin.hash, subPathExpr: $(POD_NAME)/admin.hash, readOnly: true}
             - {name: services, mountPath: /run/aureole/services, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:

@@ -5,11 +5,10 @@ metadata:
   name: aureole-gateway
   labels: &labels {app.kubernetes.io/name: aureole, app.kubernetes.io/component: gateway}
 spec:
-  # Every request carries a key, in the clear here: what makes it reachable from outside must speak TLS.
   type: ClusterIP
   selector: *labels
   ports:
-    - {name: http, port: 80, targetPort: http}
+    - {name: https, port: 443, targetPort: http, appProtocol: https}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -62,7 +61,7 @@ spec:
             - {name: metrics, containerPort: 9464}
           startupProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 2, failureThreshold: 30}
           livenessProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-          readinessProbe: {httpGet: {path: /health/ready, port: http}, periodSeconds: 5, timeoutSeconds: 5}
+          readinessProbe: {httpGet: {path: /health/ready, port: http, scheme: HTTPS}, periodSeconds: 5, timeoutSeconds: 5}
           resources:
             requests: {cpu: 400m, memory: 1Gi}
             limits: {memory: 2Gi}

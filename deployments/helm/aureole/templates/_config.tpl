@@ -141,7 +141,7 @@ roles.{{ toJson $value }} = {{ toJson $role }}
 {{- define "aureole.coordinator.toml" -}}
 {{- $root := .root -}}
 # configs/coordinator.toml documents every key.
-# The gateway role is there for the probes: the service leads to the gateways' pods alone.
+# The gateway role is there for the probes. Its API has no TLS, so it listens only on loopback.
 roles = ["coordinator", "gateway"]
 data_dir = "/var/lib/aureole"
 {{- include "aureole.archive" $root }}
@@ -159,10 +159,10 @@ secret_file = "/run/aureole/tls/secret"
 {{- end }}
 
 [tls]
-dir = "/run/aureole/certificates/aureole-coordinator-{{ .index }}"
+dir = "/run/aureole/tls"
 
 [http]
-listen = "[::]:8080"
+listen = "127.0.0.1:8080"
 
 [access]
 bootstrap_key_file = "/run/aureole/tls/admin.hash"
@@ -194,7 +194,11 @@ dir = "/run/aureole/tls"
 
 [http]
 listen = "[::]:8080"
+tls = {{ not .Values.gateway.plainHttp }}
 {{- if .Values.gateway.tlsSecret }}
+{{- if .Values.gateway.plainHttp }}
+{{- fail "gateway.plainHttp turns HTTPS off, and gateway.tlsSecret names a certificate for it; set only one of them" }}
+{{- end }}
 certificate_file = "/run/aureole/https/tls.crt"
 key_file = "/run/aureole/https/tls.key"
 {{- end }}

@@ -137,8 +137,8 @@ securityContext:
   capabilities: {drop: [ALL]}
 {{- end }}
 
-{{/* The argument says whether the API has TLS. */}}
+{{/* The argument is the port of the readiness probe, with its scheme. */}}
 {{- define "aureole.liveness" -}}
 livenessProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-readinessProbe: {httpGet: {path: /health/ready, port: http{{ if . }}, scheme: HTTPS{{ end }}}, periodSeconds: 5, timeoutSeconds: 5}
+readinessProbe: {httpGet: {path: /health/ready, port: {{ . }}}, periodSeconds: 5, timeoutSeconds: 5}
 {{- end }}

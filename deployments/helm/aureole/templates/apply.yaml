@@ -1,6 +1,7 @@
 {{- /* `helm upgrade --reuse-values` from an earlier chart has no `apply`. */}}
 {{- if (.Values.apply).file }}
 {{- $apply := .Values.apply }}
+{{- $plain := .Values.gateway.plainHttp }}
 {{- $pod := dict "root" $ "component" "apply" }}
 {{- if and (regexMatch "(?m)^\\s*\\[\\[\\s*ceremony" $apply.file) (not $apply.ceremonies) }}
 {{- fail "apply.file has a [[ceremony]], which is imported into a coordinator's volume: set apply.ceremonies" }}
@@ -47,7 +48,7 @@ spec:
           args:
             - apply
             - /etc/aureole/cluster.toml
-            - --url=http{{ if .Values.gateway.tlsSecret }}s{{ end }}://aureole-gateway
+            - --url=http{{ if not $plain }}s{{ end }}://aureole-gateway
             - --key-file=/run/aureole/api/key
             - --wait={{ int $apply.deadlineSeconds }}s
             - --timeout={{ int $apply.deadlineSeconds }}s
@@ -55,11 +56,12 @@ spec:
             - --params-dir=/var/lib/aureole/params
             {{- end }}
           {{- $env := list (dict "name" "DOCKER_CONFIG" "value" "/run/aureole/registry") }}
-          {{- $env = append $env (dict "name" "AUREOLE_PLAIN_HTTP" "value" (join "," $apply.plainHttp)) }}
+          {{- $hosts := concat ($apply.plainHttp | default list) (empty $plain | ternary list (list "aureole-gateway")) }}
+          {{- $env = append $env (dict "name" "AUREOLE_PLAIN_HTTP" "value" (join "," $hosts)) }}
           {{- if $apply.caConfigMap }}
           {{- $env = append $env (dict "name" "SSL_CERT_FILE" "value" "/run/aureole/ca/ca.crt") }}
           {{- end }}
-          {{- if .Values.gateway.tlsSecret }}
+          {{- if not $plain }}
           {{- $env = append $env (dict "name" "AUREOLE_CA_FILE" "value" "/run/aureole/https/ca.crt") }}
           {{- end }}
           {{- include "aureole.env" (dict "root" $ "component" "apply" "own" $env) | nindent 10 }}
@@ -67,7 +69,7 @@ spec:
           volumeMounts:
             - {name: file, mountPath: /etc/aureole, readOnly: true}
             - {name: key, mountPath: /run/aureole/api, readOnly: true}
-            {{- if .Values.gateway.tlsSecret }}
+            {{- if not $plain }}
             - {name: https, mountPath: /run/aureole/https, readOnly: true}
             {{- end }}
             {{- if $apply.registrySecret }}
@@ -85,10 +87,14 @@ spec:
           configMap: {name: aureole-apply}
         - name: key
           secret: {secretName: {{ quote $apply.keySecret }}, defaultMode: 0440}
-        {{- with .Values.gateway.tlsSecret }}
-        # Without the key.
+        {{- if not $plain }}
+        # Only the authority's certificate, without the keys.
         - name: https
+          {{- with .Values.gateway.tlsSecret }}
           secret: {secretName: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}
+          {{- else }}
+          secret: {secretName: aureole-gateway, items: [{key: ca.pem, path: ca.crt}]}
+          {{- end }}
         {{- end }}
         {{- with $apply.registrySecret }}
         - name: registry

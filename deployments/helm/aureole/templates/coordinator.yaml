@@ -65,19 +65,22 @@ spec:
           {{- include "aureole.env" (dict "root" $ "component" "coordinator" "own" $env) | nindent 10 }}
           ports:
             - {name: internal, containerPort: 7400}
-            - {name: http, containerPort: 8080}
             - {name: metrics, containerPort: 9464}
           # A member first reads its snapshot and log, then finds the others.
           startupProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 5, failureThreshold: 36}
-          {{- include "aureole.liveness" false | nindent 10 }}
+          {{- include "aureole.liveness" "metrics" | nindent 10 }}
           resources: {{ toJson .Values.coordinator.resources }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/aureole}
             - {name: config, mountPath: /etc/aureole, readOnly: true}
-            # Its own files, of those in the secret.
-            - {name: tls, mountPath: /run/aureole/tls, subPathExpr: $(POD_NAME), readOnly: true}
-            # Kubernetes never updates a subPath, so the certificates come from a mount of the whole secret.
-            - {name: tls, mountPath: /run/aureole/certificates, readOnly: true}
+            # Only its own files, of those in the secret. Kubernetes never updates a subPath, so new ones need a restart.
+            # Each is mounted alone, because a change of the secret would empty a mounted folder.
+            - {name: tls, mountPath: /run/aureole/tls/ca.pem, subPathExpr: $(POD_NAME)/ca.pem, readOnly: true}
+            - {name: tls, mountPath: /run/aureole/tls/node.pem, subPathExpr: $(POD_NAME)/node.pem, readOnly: true}
+            - {name: tls, mountPath: /run/aureole/tls/node.key, subPathExpr: $(POD_NAME)/node.key, readOnly: true}
+            - {name: tls, mountPath: /run/aureole/tls/secret, subPathExpr: $(POD_NAME)/secret, readOnly: true}
+            - {name: tls, mountPath: /run/aureole/tls/log.key, subPathExpr: $(POD_NAME)/log.key, readOnly: true}
+            - {name: tls, mountPath: /run/aureole/tls/admin.hash, subPathExpr: $(POD_NAME)/admin.hash, readOnly: true}
             {{- if include "aureole.services" . }}
             - {name: services, mountPath: /run/aureole/services, readOnly: true}
             {{- end }}

@@ -8,14 +8,13 @@ metadata:
   annotations: {{ toJson . }}
   {{- end }}
 spec:
-  # Every request carries a key, in the clear without gateway.tlsSecret: what makes it reachable from outside must speak TLS.
   type: ClusterIP
   selector: {{ include "aureole.labels" "gateway" }}
   ports:
-    {{- if .Values.gateway.tlsSecret }}
-    - {name: https, port: 443, targetPort: http, appProtocol: https}
-    {{- else }}
+    {{- if .Values.gateway.plainHttp }}
     - {name: http, port: 80, targetPort: http}
+    {{- else }}
+    - {name: https, port: 443, targetPort: http, appProtocol: https}
     {{- end }}
 ---
 apiVersion: apps/v1
@@ -61,7 +60,7 @@ spec:
             - {name: http, containerPort: 8080}
             - {name: metrics, containerPort: 9464}
           startupProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 2, failureThreshold: 30}
-          {{- include "aureole.liveness" .Values.gateway.tlsSecret | nindent 10 }}
+          {{- include "aureole.liveness" (.Values.gateway.plainHttp | empty | ternary "http, scheme: HTTPS" "http") | nindent 10 }}
           resources: {{ toJson .Values.gateway.resources }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/aureole}
@@ -148,6 +147,6 @@ spec:
     - host: {{ .host | quote }}
       http:
         paths:
-          - {path: /, pathType: Prefix, backend: {service: {name: aureole-gateway, port: {name: http{{ if $.Values.gateway.tlsSecret }}s{{ end }}}}}}
+          - {path: /, pathType: Prefix, backend: {service: {name: aureole-gateway, port: {name: http{{ if not $.Values.gateway.plainHttp }}s{{ end }}}}}}
 {{- end }}
 {{- end }}
