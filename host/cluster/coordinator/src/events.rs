@@ -108,6 +108,9 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::UseCircuit { .. }
         | Command::OfferKey { .. }
         | Command::ConfigurePlugin { .. }
+        | Command::NoteMember { .. }
+        | Command::DismissMember { .. }
+        | Command::NoteReplaced { .. }
         | Command::Unused10(_)
         | Command::Unused19(_)
         | Command::Unused20(_)

@@ -19,6 +19,7 @@ mod circuits;
 mod claims;
 mod cluster;
 mod endings;
+mod holders;
 mod log;
 mod measured;
 mod offers;
@@ -48,6 +49,7 @@ pub use self::cluster::{ArchiveActs, MarkArchive, RaiseLevel, RecordAct};
 pub use self::endings::{
     ExpireLease, ExpireTask, Expiry, FailAttempt, LoseLease, OutgrowWorker, RefuseTask,
 };
+pub use self::holders::{DismissMember, NoteMember, NoteReplaced};
 pub use self::measured::{CompleteMeasured, FailMeasured};
 pub use self::offers::OfferKey;
 pub use self::plugins::{RegisterPlugin, SignPlugin};
@@ -199,6 +201,11 @@ commands! {
     ]
     level 12: [
         NoteWorker at now,
+    ]
+    level 13: [
+        NoteMember at now,
+        DismissMember at now,
+        NoteReplaced,
     ]
 }
 

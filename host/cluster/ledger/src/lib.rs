@@ -15,6 +15,7 @@ mod circuit;
 mod codec;
 pub mod commands;
 mod demand;
+mod denylist;
 mod estimate;
 mod explain;
 mod fair;
@@ -52,6 +53,7 @@ pub use circuit::{CircuitFacts, CircuitRecord, CircuitState};
 pub use codec::{CommandError, StateError};
 pub use commands::{Acceptance, AttemptRef, Command, Completion, Expiry, Idempotency};
 pub use demand::{PluginBackends, UnmetRequirement, has_second_worker, is_workers_refusal};
+pub use denylist::{Denylist, Seat};
 pub use estimate::{Basis, Estimate, Measured, MemoryNeed, ProvingSpeed, speedup};
 pub use explain::{Explanation, Position, Wait, admit, explain};
 pub use ids::{

@@ -151,6 +151,8 @@ pub enum Outcome {
     KeyOffered,
     /// The worker's certificate is recorded.
     WorkerNoted,
+    /// The certificates of a member or of a renewal are recorded.
+    CertificatesNoted,
 }
 
 /// A leaf that a command appended to the log of proofs.

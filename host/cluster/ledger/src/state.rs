@@ -38,6 +38,7 @@ use crate::audit::AuditTrail;
 use crate::bill::Bills;
 use crate::certificate::Certificates;
 use crate::commands::{LogBranch, OfferKey, SharedService};
+use crate::denylist::Holders;
 use crate::{
     ArchiveMark, AttemptRef, CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest, KeyId,
     KeyRecord, Millis, PluginRecord, PluginSettings, Priority, ProvingSpeed, Reservation,
@@ -130,6 +131,8 @@ pub(crate) struct Facts {
     pub(crate) certificates: Certificates,
     /// Restores up to this time hold no credentials any more.
     pub(crate) restores_finished: Millis,
+    /// The certificates of members and of removed members, and those that renewals by hand have replaced.
+    pub(crate) holders: Holders,
 }
 
 /// A ceremony's public parameters, for circuits of up to 2^k rows.

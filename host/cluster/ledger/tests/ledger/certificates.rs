@@ -1,10 +1,12 @@
 //! Revoked certificates and tokens: whom they cover, and what becomes of their workers' tasks.
 
-use aureole_ledger::commands::{NoteWorker, RaiseLevel, RecordAct};
+use aureole_ledger::commands::{
+    DismissMember, NoteMember, NoteReplaced, NoteWorker, RaiseLevel, RecordAct,
+};
 use aureole_ledger::limits::{NOTED_WORKERS_MAX, SIGNING_SKEW_MS};
 use aureole_ledger::{
-    Act, CertificateFacts, CertificateId, CertificateOrigin, LEVEL, Refusal, Revoked, State,
-    TokenId, codes,
+    Act, CertificateFacts, CertificateId, CertificateOrigin, Command, Denylist, LEVEL, Refusal,
+    Revoked, Seat, State, TokenId, codes,
 };
 
 use crate::kit::{Ledger, task_id, worker};
@@ -118,4 +120,74 @@ fn a_holder_of_ever_new_names_pushes_out_only_its_own() {
     assert_eq!(state.worker_certificates().count(), NOTED_WORKERS_MAX);
     assert!(state.certificate_of(&worker("honest")).is_some());
     assert!(state.certificate_of(&worker("w0")).is_none());
+}
+
+fn id(number: u8) -> CertificateId {
+    CertificateId::from_bytes([number; 8])
+}
+
+fn shows(seat: Seat, number: u8, is_added: bool) -> Command {
+    Command::from(NoteMember {
+        seat,
+        certificate: id(number),
+        is_added,
+        now: 1,
+    })
+}
+
+fn leaves(seat: Seat) -> Command {
+    DismissMember { seat, now: 1 }.into()
+}
+
+#[test]
+fn a_removal_covers_replaced_certificates_spares_shared_ones_and_ends_only_for_the_added_one() {
+    let mut ledger = Ledger::new();
+    ledger.upgrade();
+    let renewal = NoteReplaced {
+        certificate: id(2),
+        replaced: vec![id(1)],
+    };
+    let mut removed_after = |commands: &[Command]| {
+        for command in commands {
+            let _ = ledger.apply(command);
+        }
+        let state = State::decode(&ledger.state.encode().unwrap()).unwrap();
+        Vec::from_iter((1..=3).filter(|it| state.denylist().is_removed(id(*it))))
+    };
+    let (first, second) = ((1, 10), (2, 20));
+    let noted = [(first, 2), (first, 3), (second, 3)].map(|(seat, it)| shows(seat, it, false));
+    assert!(removed_after(&noted).is_empty());
+    assert_eq!(removed_after(&[renewal.into(), leaves(first)]), [1, 2]);
+    assert_eq!(removed_after(&[shows(second, 2, false)]), [1, 2]);
+    assert_eq!(
+        removed_after(&[shows((1, 11), 2, true), leaves(first)]),
+        [1]
+    );
+}
+
+#[test]
+fn a_stale_denylist_takes_nothing_back_and_a_damaged_one_is_refused() {
+    let mut ledger = Ledger::new();
+    ledger.upgrade();
+    ledger.revokes(Revoked::Token(TOKEN));
+    let story = [
+        shows((1, 10), 1, false),
+        leaves((1, 10)),
+        shows((1, 11), 1, true),
+    ];
+    let [removed, added] =
+        [2, 3].map(|steps| ledger.state.denylist_after(story.iter().take(steps)));
+    let mut list = removed.clone();
+    assert!(!list.merge(&Denylist::default()) && list.is_removed(id(1)));
+    assert!(list.merge(&added) && !list.merge(&removed) && !list.is_removed(id(1)));
+    assert!(list.denies(&certificate(2, CertificateOrigin::Token(TOKEN))));
+
+    let bytes = list.encode();
+    assert_eq!(Denylist::decode(&bytes), Some(list));
+    for at in 0..bytes.len() {
+        let mut damaged = bytes.clone();
+        damaged[at] ^= 1;
+        assert_eq!(Denylist::decode(&damaged), None);
+        assert_eq!(Denylist::decode(&bytes[..at]), None);
+    }
 }

@@ -1,0 +1,95 @@
+//! Records the certificates of members and of renewals by hand, and shuts out those of removed members.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Step, within};
+use crate::denylist::{Holders, Removal};
+use crate::limits::REVOKED_MAX;
+use crate::{CertificateId, Millis, Outcome, Seat, State};
+
+/// Records a member's certificate, so that it is known when the member is removed after its death.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NoteMember {
+    /// The member.
+    pub seat: Seat,
+    /// The certificate that it shows.
+    pub certificate: CertificateId,
+    /// Whether an operator is adding the member. Only that ends an earlier removal of the certificate.
+    pub is_added: bool,
+    /// When the command was proposed.
+    pub now: Millis,
+}
+
+/// Shuts out the certificates of a member that has left the group, and those that they have replaced.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DismissMember {
+    /// The former member.
+    pub seat: Seat,
+    /// When the command was proposed.
+    pub now: Millis,
+}
+
+/// Records which certificates a new one names as replaced, so that its revocation finds them while its holder is away.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NoteReplaced {
+    /// The new certificate.
+    pub certificate: CertificateId,
+    /// The earlier ones.
+    pub replaced: Vec<CertificateId>,
+}
+
+// === impl NoteMember ===
+
+impl NoteMember {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let holders = &mut state.facts_mut().holders;
+        let shown = holders.members.entry(self.seat).or_default();
+        shown.insert(self.certificate);
+        // Also without a removal here: after a restore, workers may remember one.
+        if self.is_added {
+            holders.decide(self.certificate, false, self.now);
+        }
+        Ok(Outcome::CertificatesNoted)
+    }
+}
+
+// === impl DismissMember ===
+
+impl DismissMember {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let holders = &mut state.facts_mut().holders;
+        let shown = holders.members.remove(&self.seat).unwrap_or_default();
+        let replaced = shown.iter().filter_map(|it| holders.replaced.get(it));
+        let mut all = BTreeSet::from_iter(replaced.flatten().chain(&shown).copied());
+        // Members may share a certificate, and the others must keep their quorum.
+        all.retain(|it| !holders.members.values().any(|used| used.contains(it)));
+        for certificate in all {
+            holders.decide(certificate, true, self.now);
+        }
+        Ok(Outcome::CertificatesNoted)
+    }
+}
+
+// === impl NoteReplaced ===
+
+impl NoteReplaced {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let replaced = &mut state.facts_mut().holders.replaced;
+        within("renewals by hand", replaced.len() as u64 + 1, REVOKED_MAX)?;
+        replaced.insert(self.certificate, self.replaced.clone());
+        Ok(Outcome::CertificatesNoted)
+    }
+}
+
+// === impl Holders ===
+
+impl Holders {
+    /// The new decision is later than the last, even within a millisecond.
+    fn decide(&mut self, certificate: CertificateId, holds: bool, now: Millis) {
+        let last = self.removals.get(&certificate);
+        let at = last.map_or(now, |last| now.max(last.at.saturating_add(1)));
+        self.removals.insert(certificate, Removal { at, holds });
+    }
+}
