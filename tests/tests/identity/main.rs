@@ -6,7 +6,9 @@
 )]
 
 mod authority;
+mod browser;
 mod https;
 mod kit;
+mod lifetime;
 mod renewal;
 mod revocation;

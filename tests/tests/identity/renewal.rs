@@ -1,15 +1,17 @@
-//! A cluster through its first year, by clocks that jump.
+//! Certificates of one year, as join tokens and earlier releases give them, by clocks that jump.
 
 use std::fs;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};
+use aureole_servers::Need;
 use aureole_tests::cluster::{Cluster, Layout};
-use aureole_tests::{ACCESS, binary, eventually};
+use aureole_tests::{ACCESS, PATIENCE, binary, eventually};
 
 use crate::kit::{
     Running, aureole, coordinators, enrolling, join_by_token, joined, logged, proves, tls_of,
 };
+use crate::lifetime::keep_first_certificate;
 
 fn layout() -> Layout {
     Layout {
@@ -27,6 +29,21 @@ fn day(cluster: &Cluster, number: i64) -> anyhow::Result<()> {
             .faults()?
             .shift_clock(number * 86_400_000)?;
     }
+    Ok(())
+}
+
+/// Gives a folder the certificate of one year that releases up to 0.1.4 made.
+fn for_one_year(cluster: &Cluster, tls: &str) -> anyhow::Result<()> {
+    let sign = "$0 x509 -x509toreq -copy_extensions copy -in $1/node.pem -key $1/node.key | \
+                $0 x509 -req -copy_extensions copy -days 365 -CA cluster/ca.pem -CAkey cluster/ca.key -out next.pem \
+                && mv next.pem $1/node.pem";
+    let mut shell = Command::new("sh");
+    shell
+        .args(["-c", sign])
+        .arg(Need::OpenSsl.require()?)
+        .arg(tls);
+    let signed = shell.current_dir(cluster.folder()).output()?;
+    ensure!(signed.status.success(), "{signed:?}");
     Ok(())
 }
 
@@ -58,7 +75,13 @@ async fn warns(cluster: &Cluster, words: Option<&str>) -> anyhow::Result<()> {
 #[tokio::test]
 async fn health_warns_in_time_and_only_the_worker_without_new_files_drops_out() -> anyhow::Result<()>
 {
-    let cluster = Cluster::with_plugins(layout(), &["preimage"]).await?;
+    let mut cluster = Cluster::with_plugins(layout(), &["preimage"]).await?;
+    for number in [1, 2] {
+        let name = format!("w{number}");
+        cluster.server_mut(&name)?.stop(PATIENCE)?;
+        for_one_year(&cluster, &format!("cluster/worker-{number}/tls"))?;
+        cluster.start_server(&name)?;
+    }
     joined(&cluster, &["w1", "w2"]).await?;
     warns(&cluster, None).await?;
     day(&cluster, 340)?;
@@ -93,6 +116,12 @@ async fn processes_renew_their_own_certificates_and_a_revocation_covers_the_rene
     join_by_token(&mut cluster, "w2").await?;
     let new = "cluster certificate --dir cluster --role gateway --name g --https g.example -o gateway/tls";
     aureole(&cluster, new)?.text()?;
+    cluster.server_mut("w1")?.stop(PATIENCE)?;
+    for tls in ["cluster/worker-1/tls", "gateway/tls"] {
+        for_one_year(&cluster, tls)?;
+    }
+    keep_first_certificate(&cluster.folder().join("gateway/tls/api.pem"))?;
+    cluster.start_server("w1")?;
     let known = coordinators(&cluster)?;
     let config = format!(
         "roles = ['gateway']\n[cluster]\ncoordinators = {known:?}\n[http]\ntls = true\n{ACCESS}"

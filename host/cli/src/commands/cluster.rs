@@ -143,6 +143,10 @@ fn init(context: &Context, dir: &Path, plan: &Plan) -> anyhow::Result<()> {
                 "clients trust the API with AUREOLE_CA_FILE={}",
                 file.display()
             ));
+            print::line(format_args!(
+                "browsers import {}, which vouches only for the API's hosts",
+                Authority::browser_file(founded.admin.parent().unwrap_or(dir)).display()
+            ));
         }
         print::line("keep ca.key secret: it can create certificates for any member of the cluster");
     })
@@ -157,7 +161,14 @@ fn certificate(
     hosts: &[String],
 ) -> anyhow::Result<()> {
     let role = read_role(role)?;
-    let identity = Authority::load(dir)?.furnish(role, name, hosts, out)?;
+    let authority = Authority::load(dir)?;
+    let identity = authority.furnish(role, name, hosts, out)?;
+    if authority.update_browser_file(dir, Some(out))? && context.output == Output::Text {
+        print::remark(format_args!(
+            "{} has new hosts: import it into browsers, in place of an earlier one",
+            Authority::browser_file(dir).display()
+        ));
+    }
     let made = json!({"name": identity.name().to_string(), "dir": out});
     print::result(context.output, &made, |_| {
         print::line(format_args!("{} in {}", identity.name(), out.display()));

@@ -12,25 +12,22 @@ use rcgen::{
     ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose, PublicKeyData, SanType,
 };
 use time::OffsetDateTime;
-use tokio_rustls::rustls::pki_types::ServerName;
 
 use super::certificate::{BACKDATED_SECONDS, origin_uri};
 use super::identity::{AUTHORITY, Texts};
 use super::{
-    API_CERTIFICATE, API_KEY, COORDINATOR_NAME, Certificate, FileError, Identity, IdentityError,
-    Name, Role, read, read_certificates, write_private, write_public,
+    COORDINATOR_NAME, Certificate, FileError, Identity, IdentityError, Name, Role, read,
+    read_certificates, write_private, write_public,
 };
 
 /// The file of an authority's key, beside that of its certificate.
 pub(crate) const KEY: &str = "ca.key";
 
-const DAY: Duration = Duration::from_secs(86_400);
+pub(crate) const DAY: Duration = Duration::from_secs(86_400);
 
-/// The life of a certificate for the API. Some browsers refuse one of much more than a year.
-const API_LIFETIME: Duration = DAY.saturating_mul(365);
-
-/// Every certificate for the API is valid on its own machine.
-const LOOPBACK: [&str; 3] = ["localhost", "127.0.0.1", "::1"];
+/// The life of an authority, and of the certificates that an operator makes. No process could renew those, and a
+/// revocation ends them earlier.
+pub(crate) const LIFETIME: Duration = DAY.saturating_mul(3_650);
 
 /// Why an operation of the authority failed.
 #[derive(Debug, thiserror::Error)]
@@ -63,6 +60,22 @@ pub enum AuthorityError {
     /// The operating system gave no randomness.
     #[error("the operating system gave no randomness for an id")]
     Randomness(#[source] getrandom::Error),
+    /// The certificates for the API would not fit into their file.
+    #[error(
+        "{count} hosts are too many for one certificate: give fewer, or a wildcard such as *.example.org"
+    )]
+    TooManyHosts {
+        /// The number of hosts.
+        count: usize,
+    },
+    /// A folder has files that a new certificate must not replace.
+    #[error("{} belongs to {owner}, and would be overwritten: give another folder, or move the file and its key away", path.display())]
+    Occupied {
+        /// The certificate's file.
+        path: PathBuf,
+        /// Whose certificate it is.
+        owner: String,
+    },
     /// A file cannot be read or written.
     #[error(transparent)]
     File(#[from] FileError),
@@ -99,7 +112,7 @@ pub struct Authority {
     /// Its own certificate, and its predecessor's while that is being replaced.
     certificate_pem: String,
     certificate: Certificate,
-    issuer: Issuer<'static, KeyPair>,
+    pub(crate) issuer: Issuer<'static, KeyPair>,
 }
 
 // === impl Authority ===
@@ -116,7 +129,7 @@ impl Authority {
     /// Makes an authority with a new key.
     pub(crate) fn of_cluster(cluster: String) -> Result<Self, AuthorityError> {
         let mut params = CertificateParams::default();
-        validity(&mut params, 3_650 * DAY);
+        validity(&mut params, SystemTime::now(), LIFETIME);
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         params.distinguished_name = rcgen::DistinguishedName::new();
@@ -201,7 +214,7 @@ impl Authority {
         let name = self.name(role, process)?;
         let request = CertificateSigningRequestParams::from_der(&request.into())
             .map_err(failed("read a request"))?;
-        let certificate = self.certify(&name, &request.public_key, lifetime(role), origin)?;
+        let certificate = self.certify(&name, &request.public_key, lifetime(origin), origin)?;
         Ok((name, certificate))
     }
 
@@ -237,7 +250,7 @@ impl Authority {
     /// # Errors
     /// [`AuthorityError::Name`], [`AuthorityError::Certificate`].
     pub fn issue(&self, role: Role, process: &str) -> Result<Identity, AuthorityError> {
-        self.issue_for(role, process, lifetime(role))
+        self.issue_for(role, process, LIFETIME)
     }
 
     /// As [`Authority::issue`], for a certificate with this lifetime.
@@ -275,7 +288,7 @@ impl Authority {
         let key =
             rcgen::SubjectPublicKeyInfo::from_der(&old.public_key).map_err(failed("read a key"))?;
         match old.name() {
-            Some(name) => self.certify(&name, &key, lifetime(name.role), origin),
+            Some(name) => self.certify(&name, &key, lifetime(origin), origin),
             None => self.certify_api(old.hosts(), &key),
         }
     }
@@ -284,7 +297,7 @@ impl Authority {
     /// it replaces an API's certificate that this cluster made, and leaves one of another authority.
     ///
     /// # Errors
-    /// [`AuthorityError`]. A wrong name or host writes nothing.
+    /// [`AuthorityError`]. A wrong name or host writes nothing, and neither does a folder of another cluster or role.
     pub fn furnish(
         &self,
         role: Role,
@@ -293,75 +306,29 @@ impl Authority {
         folder: &Path,
     ) -> Result<Identity, AuthorityError> {
         let identity = self.issue(role, process)?;
-        let trusted = Certificate::all_in(&self.certificate_pem).unwrap_or_default();
-        let old = read_certificates(&folder.join(API_CERTIFICATE)).unwrap_or_default();
-        let old = old
-            .first()
-            .filter(|old| trusted.iter().any(|it| old.is_signed_by(it)));
-        match (hosts, old) {
+        self.check_replaceable(role, folder)?;
+        match (hosts, self.api_hosts_in(folder)) {
             ([], None) => {}
-            ([], Some(old)) => self.issue_api(old.hosts(), folder)?,
+            ([], Some(old)) => self.issue_api(&old, folder)?,
             (hosts, _) => self.issue_api(hosts, folder)?,
         }
         identity.store(folder)?;
         Ok(identity)
     }
 
-    /// Makes a key and a certificate for a gateway's API, and writes them into a folder. The certificate is
-    /// valid for these hosts and for loopback.
-    ///
-    /// # Errors
-    /// [`AuthorityError::Host`], [`AuthorityError::File`].
-    pub fn issue_api(&self, hosts: &[String], folder: &Path) -> Result<(), AuthorityError> {
-        let key = KeyPair::generate().map_err(failed("make a key"))?;
-        let certificate = self.certify_api(hosts, &key)?;
-        let key = zeroize::Zeroizing::new(key.serialize_pem());
-        write_private(&folder.join(API_KEY), key.as_bytes())?;
-        Ok(write_public(
-            &folder.join(API_CERTIFICATE),
-            certificate.as_bytes(),
-        )?)
-    }
-
-    /// Returns the names that a certificate for the API at these hosts has.
-    ///
-    /// # Errors
-    /// [`AuthorityError::Host`].
-    pub fn api_names(hosts: &[String]) -> Result<Vec<String>, AuthorityError> {
-        let mut names = Vec::new();
-        for host in hosts.iter().map(String::as_str).chain(LOOPBACK) {
-            let name = host.trim_matches(['[', ']']).trim_end_matches('.');
-            let name = name.to_ascii_lowercase();
-            // With the coordinators' name, the certificate's holder could pose as one of them.
-            let is_internal = COORDINATOR_NAME
-                .split_once('.')
-                .is_some_and(|(_, domain)| name.split_once('.').is_some_and(|it| it.1 == domain));
-            let is_host = ServerName::try_from(name.strip_prefix("*.").unwrap_or(&name)).is_ok();
-            if is_internal || !is_host {
-                let host = host.escape_debug().to_string();
-                return Err(AuthorityError::Host { host });
+    /// A mistyped folder would lose its only copy of a key, and its running process would be shut out.
+    fn check_replaceable(&self, role: Role, folder: &Path) -> Result<(), AuthorityError> {
+        let [authority, certificate, _] = Identity::files(folder);
+        let old = read_certificates(&certificate).unwrap_or_default();
+        let old = old.first().and_then(Certificate::name);
+        let (path, owner) = match (Identity::cluster_in(folder), old) {
+            (Some(other), _) if other != self.cluster => (authority, format!("cluster {other}")),
+            (_, Some(old)) if old.role != role => {
+                (certificate, format!("the {} {}", old.role, old.process))
             }
-            if !names.contains(&name) {
-                names.push(name);
-            }
-        }
-        Ok(names)
-    }
-
-    /// The certificate names no process and authenticates no client, so it is of no use inside the cluster.
-    fn certify_api(
-        &self,
-        hosts: &[String],
-        key: &impl PublicKeyData,
-    ) -> Result<String, AuthorityError> {
-        let mut params =
-            CertificateParams::new(Self::api_names(hosts)?).map_err(failed("name a host"))?;
-        params.distinguished_name = rcgen::DistinguishedName::new();
-        params
-            .distinguished_name
-            .push(DnType::CommonName, "aureole API");
-        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
-        self.sign(params, key, API_LIFETIME)
+            _ => return Ok(()),
+        };
+        Err(AuthorityError::Occupied { path, owner })
     }
 
     fn name(&self, role: Role, process: &str) -> Result<Name, AuthorityError> {
@@ -399,16 +366,17 @@ impl Authority {
                 .extended_key_usages
                 .push(ExtendedKeyUsagePurpose::ServerAuth);
         }
-        self.sign(params, key, lifetime)
+        self.sign(params, key, SystemTime::now(), lifetime)
     }
 
-    fn sign(
+    pub(crate) fn sign(
         &self,
         mut params: CertificateParams,
         key: &impl PublicKeyData,
+        start: SystemTime,
         lifetime: Duration,
     ) -> Result<String, AuthorityError> {
-        validity(&mut params, lifetime);
+        validity(&mut params, start, lifetime);
         // By default the number follows from the key, and browsers refuse a renewal that repeats it.
         params.serial_number = Some(random::<16>()?.to_vec().into());
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
@@ -428,11 +396,11 @@ impl std::fmt::Debug for Authority {
     }
 }
 
-/// Coordinators are few and live as long as the authority: ten years. Others come and go.
-fn lifetime(role: Role) -> Duration {
-    match role {
-        Role::Coordinator => 3_650 * DAY,
-        Role::Worker | Role::Gateway | Role::Admin => 365 * DAY,
+/// A process that joins by a token has found a coordinator with `tls.enrol`, which also renews its certificate.
+fn lifetime(origin: CertificateOrigin) -> Duration {
+    match origin {
+        CertificateOrigin::Token(_) => 365 * DAY,
+        CertificateOrigin::Operator | CertificateOrigin::Unstated => LIFETIME,
     }
 }
 
@@ -442,10 +410,9 @@ pub(super) fn random<const BYTES: usize>() -> Result<[u8; BYTES], AuthorityError
     Ok(bytes)
 }
 
-fn validity(params: &mut CertificateParams, lifetime: Duration) {
-    let now = SystemTime::now();
-    params.not_before = OffsetDateTime::from(now - Duration::from_secs(BACKDATED_SECONDS));
-    params.not_after = OffsetDateTime::from(now + lifetime);
+fn validity(params: &mut CertificateParams, start: SystemTime, lifetime: Duration) {
+    params.not_before = OffsetDateTime::from(start - Duration::from_secs(BACKDATED_SECONDS));
+    params.not_after = OffsetDateTime::from(start + lifetime);
 }
 
 pub(super) fn failed(action: &'static str) -> impl FnOnce(rcgen::Error) -> AuthorityError {
@@ -488,22 +455,24 @@ mod tests {
     }
 
     #[test]
-    fn no_certificate_of_the_api_has_the_coordinators_name() {
-        for host in [
-            "coordinator.aureole.internal",
-            "Coordinator.Aureole.Internal.",
-            "*.aureole.internal",
-            "a:8080",
-            "",
+    fn a_new_certificate_replaces_none_of_another_role_or_cluster() {
+        let (authority, folder) = (Authority::new().unwrap(), tempfile::tempdir().unwrap());
+        let furnish =
+            |authority: &Authority, role| authority.furnish(role, "p", &[], folder.path());
+        furnish(&authority, Role::Coordinator).unwrap();
+        let own = furnish(&authority, Role::Coordinator).unwrap();
+        for (signer, role) in [
+            (&authority, Role::Worker),
+            (&Authority::new().unwrap(), Role::Coordinator),
         ] {
-            let refused = Authority::api_names(&[host.to_owned()]).unwrap_err();
-            assert!(matches!(refused, AuthorityError::Host { .. }), "{host}");
+            let refused = furnish(signer, role).unwrap_err();
+            assert!(
+                matches!(refused, AuthorityError::Occupied { .. }),
+                "{refused:?}"
+            );
         }
-        let names = Authority::api_names(&["*.Example.org", "[::1]"].map(str::to_owned));
-        assert_eq!(
-            names.unwrap(),
-            ["*.example.org", "::1", "localhost", "127.0.0.1"]
-        );
+        let kept = crate::Identity::load(folder.path(), Role::Coordinator).unwrap();
+        assert_eq!(kept.certificate(), own.certificate());
     }
 
     #[test]

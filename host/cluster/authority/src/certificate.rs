@@ -140,6 +140,16 @@ impl Certificate {
         now().saturating_sub(self.valid_from) as f64 / life as f64
     }
 
+    /// The common name of the authority that signed it, or the empty text.
+    pub(crate) fn issuer(&self) -> String {
+        let parsed = X509Certificate::from_der(&self.der).ok();
+        let name = parsed.and_then(|(_, own)| {
+            let name = own.issuer().iter_common_name().next()?;
+            name.as_str().ok().map(str::to_owned)
+        });
+        name.unwrap_or_default()
+    }
+
     /// Whether the key of an authority's certificate has signed it.
     #[must_use]
     pub fn is_signed_by(&self, authority: &Self) -> bool {

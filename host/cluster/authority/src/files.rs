@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use aureole_files::Unfinished;
 
 /// Our keys and certificates are never larger than this.
-const FILE_BYTES_MAX: u64 = 64 << 10;
+pub(crate) const FILE_BYTES_MAX: u64 = 64 << 10;
 
 /// A file that cannot be used.
 #[derive(Debug, thiserror::Error)]

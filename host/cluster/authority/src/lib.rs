@@ -18,6 +18,7 @@
 
 mod api;
 mod authority;
+mod browser;
 mod certificate;
 mod connector;
 mod credentials;
@@ -25,6 +26,7 @@ mod explain;
 mod files;
 mod guard;
 mod handshake;
+mod https;
 mod identity;
 mod link;
 mod pem;

@@ -19,7 +19,7 @@ use crate::{
 const OLD_KEY: &str = "ca.old.key";
 
 /// The end of a certificate in a PEM text.
-const END: &str = "-----END CERTIFICATE-----";
+pub(crate) const END: &str = "-----END CERTIFICATE-----";
 
 /// The folder of `aureole cluster init`, with the processes' folders below it.
 #[derive(Debug)]
@@ -143,6 +143,7 @@ impl Succession {
                 self.authority.store(folder)?;
             }
         }
+        self.authority.update_browser_file(&self.folder, None)?;
         Ok(folders)
     }
 
@@ -152,17 +153,9 @@ impl Succession {
         Ok(holders)
     }
 
-    /// The folders `NAME` and `NAME/tls` that have a certificate of this cluster.
+    /// The folders that have a certificate of this cluster.
     fn holders(&self) -> Result<Vec<Holder>, FileError> {
-        let entries = std::fs::read_dir(&self.folder).map_err(|source| FileError::Io {
-            action: "read",
-            path: self.folder.clone(),
-            source,
-        })?;
-        let folders = entries
-            .flatten()
-            .flat_map(|entry| [entry.path(), entry.path().join("tls")]);
-        let mut holders = Vec::from_iter(folders.filter_map(|folder| {
+        let mut holders = Vec::from_iter(folders_below(&self.folder)?.filter_map(|folder| {
             let certificate = read_certificates(&folder.join(CERTIFICATE))
                 .ok()?
                 .into_iter()
@@ -179,6 +172,17 @@ impl Succession {
         holders.sort_by(|one, other| one.folder.cmp(&other.folder));
         Ok(holders)
     }
+}
+
+/// The paths `NAME` and `NAME/tls` in the folder of `aureole cluster init`, where processes have their certificates.
+pub(crate) fn folders_below(folder: &Path) -> Result<impl Iterator<Item = PathBuf>, FileError> {
+    let entries = std::fs::read_dir(folder).map_err(|source| FileError::Io {
+        action: "read",
+        path: folder.to_owned(),
+        source,
+    })?;
+    let entries = entries.flatten();
+    Ok(entries.flat_map(|entry| [entry.path(), entry.path().join("tls")]))
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! `aureole cluster init`: creates the certificate authority and one folder for each process. A
 //! folder holds the certificate, the shared secrets and a configuration for `aureole serve`.
 
+use std::fs::File;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
@@ -9,10 +10,15 @@ use aureole_gateway::ApiKey;
 use crate::config::{Config, ConfigError, Founding, NodeRole};
 use crate::first_key::KEY_FILE;
 use crate::log_key::{self, LogKeyError};
-use crate::tls::{Authority, AuthorityError, FileError, Role, write_private, write_public};
+use crate::tls::{
+    Authority, AuthorityError, FileError, Identity, Role, write_private, write_public,
+};
 
 /// The file with the hash of the administrator's first key, which every gateway needs.
 const HASH_FILE: &str = "admin.hash";
+
+/// The file of a process's configuration.
+const CONFIG_FILE: &str = "node.toml";
 
 /// The layout of a new cluster.
 #[derive(Clone, Debug, Default)]
@@ -53,10 +59,10 @@ pub struct NewCluster {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum InitError {
-    /// The folder already holds a cluster.
-    #[error("{} already holds a certificate authority: give a new folder", path.display())]
+    /// The folder already holds a file of a cluster.
+    #[error("{} already exists, and a new cluster would overwrite it: give a new folder", path.display())]
     Taken {
-        /// The folder.
+        /// The file.
         path: PathBuf,
     },
     /// The number of coordinators is not 1, 3, 5 or 7.
@@ -98,9 +104,6 @@ pub fn init_cluster(folder: &Path, plan: &Plan) -> Result<NewCluster, InitError>
         return Err(InitError::Count { count });
     }
     let folder = std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned());
-    if folder.join("ca.key").exists() {
-        return Err(InitError::Taken { path: folder });
-    }
     let log_key = log_key::fresh(plan.origin.as_deref())?;
     let coordinators = (0..count).map(|index| coordinator(&folder, plan, index));
     let coordinators = coordinators.collect::<Result<Vec<_>, _>>()?;
@@ -108,9 +111,11 @@ pub fn init_cluster(folder: &Path, plan: &Plan) -> Result<NewCluster, InitError>
     let workers = workers.collect::<Result<Vec<_>, _>>()?;
     let hosts = (0..count).map(|index| Authority::api_names(&api_hosts(plan, index)));
     let hosts = hosts.collect::<Result<Vec<_>, _>>()?;
+    let admin = folder.join("admin");
+    let _lock = lock(&folder);
+    check_unused(&folder, &admin, coordinators.iter().chain(&workers))?;
     let authority = Authority::new()?;
     authority.store(&folder)?;
-    let admin = folder.join("admin");
     authority.issue(Role::Admin, "admin")?.store(&admin)?;
     let first = ApiKey::fresh()?;
     write_private(&admin.join(KEY_FILE), first.text().as_bytes())?;
@@ -148,7 +153,37 @@ pub fn init_cluster(folder: &Path, plan: &Plan) -> Result<NewCluster, InitError>
             .store(&config.tls_dir())?;
         created.workers.push(write(&config)?);
     }
+    authority.update_browser_file(&folder, None)?;
     Ok(created)
+}
+
+/// Makes a second run in the same folder wait, so that it finds the first one's files. Without a folder the writes
+/// report the cause, and some file systems have no locks.
+fn lock(folder: &Path) -> Option<File> {
+    std::fs::create_dir_all(folder).ok()?;
+    File::open(folder).ok().filter(|it| it.lock().is_ok())
+}
+
+/// Refuses if a file of the new cluster exists. Any of them may be the only copy, and `ca.key` is often in a safe.
+fn check_unused<'a>(
+    folder: &Path,
+    admin: &Path,
+    processes: impl Iterator<Item = &'a Config>,
+) -> Result<(), InitError> {
+    let mut files = Vec::from(Authority::files(folder));
+    files.extend(Identity::files(admin));
+    files.extend([KEY_FILE, HASH_FILE].map(|name| admin.join(name)));
+    files.push(Authority::browser_file(folder));
+    for config in processes {
+        files.extend([config.secret_file(), config.log_key_file()]);
+        files.extend([config.data_dir.join(CONFIG_FILE), config.raft_dir()]);
+        files.extend(Identity::files(&config.tls_dir()));
+        files.extend(Authority::files(&config.tls_dir()));
+        files.extend(config.api_files());
+    }
+    // A link counts even if its target is missing, as when the safe is not mounted.
+    let taken = files.into_iter().find(|it| it.symlink_metadata().is_ok());
+    taken.map_or(Ok(()), |path| Err(InitError::Taken { path }))
 }
 
 /// The hosts under which clients reach a coordinator's API with TLS: that of its internal address, and the one
@@ -214,7 +249,7 @@ fn coordinator(folder: &Path, plan: &Plan, index: usize) -> Result<Config, Confi
 
 /// Writes a configuration into its own data folder.
 fn write(config: &Config) -> Result<PathBuf, InitError> {
-    let path = config.data_dir.join("node.toml");
+    let path = config.data_dir.join(CONFIG_FILE);
     let text = toml::to_string(config)?;
     write_public(&path, text.as_bytes())?;
     Ok(path)
@@ -224,6 +259,8 @@ fn write(config: &Config) -> Result<PathBuf, InitError> {
 mod tests {
     //! `aureole serve` accepts the created files, and invalid plans are refused.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+
+    use std::path::{Path, PathBuf};
 
     use super::{InitError, Plan, init_cluster};
     use crate::config::Config;
@@ -310,6 +347,46 @@ mod tests {
         init_cluster(folder.path(), &plan(&["10.0.0.1:1"])).unwrap();
         let again = init_cluster(folder.path(), &plan(&["10.0.0.1:1"])).unwrap_err();
         assert!(matches!(again, InitError::Taken { .. }), "{again:?}");
+    }
+
+    /// All files below a folder.
+    fn files(folder: &Path) -> Vec<PathBuf> {
+        let paths = std::fs::read_dir(folder)
+            .unwrap()
+            .map(|it| it.unwrap().path());
+        let below = |path: PathBuf| {
+            if path.is_dir() {
+                files(&path)
+            } else {
+                vec![path]
+            }
+        };
+        paths.flat_map(below).collect()
+    }
+
+    #[test]
+    fn any_one_file_that_is_left_of_a_cluster_stops_a_new_one_before_it_writes() {
+        let plan = Plan {
+            http: vec!["10.0.0.1:8080".parse().unwrap()],
+            https: true,
+            enrol: true,
+            ..plan(&["10.0.0.1:7400"])
+        };
+        let model = tempfile::tempdir().unwrap();
+        init_cluster(model.path(), &plan).unwrap();
+        for file in files(model.path()) {
+            let folder = tempfile::tempdir().unwrap();
+            let left = folder.path().join(file.strip_prefix(&model).unwrap());
+            std::fs::create_dir_all(left.parent().unwrap()).unwrap();
+            std::fs::write(&left, "the only copy").unwrap();
+            let refused = init_cluster(folder.path(), &plan);
+            assert!(
+                matches!(&refused, Err(InitError::Taken { path }) if *path == left),
+                "{left:?}"
+            );
+            assert_eq!(std::fs::read_to_string(&left).unwrap(), "the only copy");
+            assert_eq!(files(folder.path()), [left]);
+        }
     }
 
     #[test]

@@ -18,8 +18,8 @@ pub(super) async fn run(context: &Context, step: AuthorityStep) -> anyhow::Resul
     let (folders, next) = match &step {
         AuthorityStep::New { .. } => (
             succession.trust_both()?,
-            "give admin/ca.pem to the API's clients, and replace the workers that joined by a token with ones that \
-             have a new token; then run `aureole cluster authority renew`",
+            "give admin/ca.pem to the API's clients and admin/browser-ca.pem to browsers, and replace the workers \
+             that joined by a token with ones that have a new token; then run `aureole cluster authority renew`",
         ),
         AuthorityStep::Renew { .. } => (
             succession.renew_all()?,
@@ -34,7 +34,8 @@ pub(super) async fn run(context: &Context, step: AuthorityStep) -> anyhow::Resul
             }
             (
                 succession.drop_old()?,
-                "give ca.pem to the API's clients, and to the workers that joined by a token",
+                "give ca.pem to the API's clients, and to the workers that joined by a token; remove the old \
+                 authority from browsers",
             )
         }
     };

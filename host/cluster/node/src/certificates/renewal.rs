@@ -152,7 +152,7 @@ fn store(file: &Path, old: &Certificate, pem: &str) -> Result<(), BoxError> {
         );
     }
     // An operator may be half-way through copying new files.
-    if read_certificates(file)?.first() != Some(old) {
+    if !read_certificates(file)?.contains(old) {
         return Err("the file no longer has the certificate that is in use".into());
     }
     Ok(write_public(file, pem.as_bytes())?)

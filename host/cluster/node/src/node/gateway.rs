@@ -43,6 +43,14 @@ impl Listeners {
             .transpose()
             .map_err(StartError::Https)?
             .map(Arc::new);
+        match certificate.as_ref().map(|it| it.check_dates()) {
+            // The other roles keep the quorum and the proofs going, and the API takes new files without a restart.
+            Some(Err(error)) if config.roles.len() > 1 => {
+                tracing::error!(%error, "clients will refuse the API's certificate");
+            }
+            Some(checked) => checked.map_err(StartError::Https)?,
+            None => {}
+        }
         let tls = certificate
             .clone()
             .map(ApiCertificate::server)
