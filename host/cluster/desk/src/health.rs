@@ -85,8 +85,13 @@ pub async fn of(
     heard: &LeaderReport,
     cache: Option<Result<(), String>>,
 ) -> Health {
-    let mut checks = vec![ledger(local.map(|(desk, _)| &desk.coordinator), heard)];
-    let mut of_leader = heard.checks.clone();
+    let led = ledger(local.map(|(desk, _)| &desk.coordinator), heard);
+    // The last answer of a leader that is gone says nothing about the cluster now.
+    let mut of_leader = match led.ok {
+        true => heard.checks.clone(),
+        false => Vec::new(),
+    };
+    let mut checks = vec![led];
     if let Some((desk, _)) = local {
         of_leader.retain(|check| {
             ![DEPOT, BLOBS, RECEIPTS, VERIFIER, SPEED].contains(&check.name.as_str())

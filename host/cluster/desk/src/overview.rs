@@ -47,7 +47,8 @@ fn cluster(standing: ClusterStatus) -> rest::ClusterStanding {
                 id: member.id,
                 leader: member.leader,
                 voter: member.voter,
-                lag: member.lag,
+                // The disk of a silent member may be lost, so its last answer says nothing about it now.
+                lag: member.lag.filter(|_| member.answers == Some(true)),
             })
             .collect(),
     }

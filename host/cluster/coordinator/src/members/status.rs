@@ -48,7 +48,7 @@ pub struct MemberStatus {
     pub leader: bool,
     /// Index of the last entry it is known to have; only the leader knows.
     pub matched: Option<u64>,
-    /// How many of the leader's entries it lacks; only the leader knows.
+    /// How many of the leader's entries it lacks. Only the leader knows, once the member has answered it.
     pub lag: Option<u64>,
     /// Whether it has answered the leader within ten heartbeats. Set only locally on the
     /// leader.
@@ -79,6 +79,9 @@ impl ClusterStatus {
         };
         let members = membership.nodes().map(|(&id, member)| {
             let matched = leader.and(matched(&metrics, id, &group.network));
+            let answers = matched.map(|_| id == metrics.id || group.network.hears(id));
+            // A member that has been silent since the election may have any part of the log.
+            let known = matched.filter(|matched| matched.is_some() || answers == Some(true));
             MemberStatus {
                 id,
                 address: member.address.clone(),
@@ -86,8 +89,8 @@ impl ClusterStatus {
                 will_vote: will_vote(id),
                 leader: leader == Some(id),
                 matched: matched.flatten(),
-                lag: matched.map(|matched| lag(&metrics, matched)),
-                answers: matched.map(|_| id == metrics.id || group.network.hears(id)),
+                lag: known.map(|matched| lag(&metrics, matched)),
+                answers,
                 missing_blobs: None,
                 lost_blobs: None,
                 level: None,

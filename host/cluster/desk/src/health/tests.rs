@@ -64,6 +64,13 @@ async fn a_gateway_is_ready_while_a_leader_answered_lately() {
 }
 
 #[tokio::test]
+async fn the_checks_of_a_leader_that_is_gone_are_not_reported() {
+    let health = of(None, &heard(Some(6), vec![told(MEMBERS, true)]), None).await;
+    let names = Vec::from_iter(health.checks.iter().map(|check| check.name.as_str()));
+    assert_eq!(names, [LEDGER]);
+}
+
+#[tokio::test]
 async fn checks_that_affect_only_submissions_do_not_affect_readiness() {
     for name in [DEPOT, ARCHIVE_BUFFER, WORKERS, ARCHIVE] {
         let health = of(None, &heard(Some(0), vec![told(name, false)]), None).await;

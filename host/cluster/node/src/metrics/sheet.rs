@@ -140,7 +140,11 @@ fn raft(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {
         sheet.figure(Gauge, &format!("aureole_raft_{name}"), help, value)?;
     }
     let members = standing.members.iter().take(MEMBERS_MAX as usize);
-    let lags = members.filter_map(|other| Some((vec![other.id.to_string()], figure(other.lag?))));
+    let lags = members.filter_map(|other| {
+        // A silent member with an unknown lag may lack the whole log, and the alert must see it.
+        let lag = other.lag.or(other.answers.and(standing.last_log))?;
+        Some((vec![other.id.to_string()], figure(lag)))
+    });
     sheet.family(
         Gauge,
         (
