@@ -213,10 +213,12 @@ const STORIES = {
     await looksRight("prove-range");
 
     await press("Fill with an example");
+    await press("Replace it");
+    await page.getByText("This example is public").waitFor();
     assert.deepEqual(await values("value", "blinding"), ["42", "123456789"]);
-    await press("Write JSON");
-    const { blinding, ...others } = JSON.parse(await field("Input as JSON").inputValue());
-    assert.deepEqual(others, { value: null, lo: null, hi: null });
+    await field("value").fill("43");
+    const [lo, blinding] = await values("lo", "blinding");
+    assert.equal(lo, "");
     for (const each of [first, blinding]) assert.match(each, /^0x[0-9a-f]{64}$/);
     assert.notEqual(blinding, first);
   },

@@ -308,7 +308,6 @@ try {
     await state("failed").waitFor();
     await page.getByText("witness.unsatisfied").first().waitFor();
     await page.getByRole("table", { name: "Failed constraints" }).getByText("constraint").first().waitFor();
-    await page.locator("p.summary").waitFor();
     // Whether it had failed when its submission was answered is a matter of milliseconds.
     browser.allow(/status of 422/);
     await browser.isOpenToAll("failure");
@@ -439,6 +438,7 @@ try {
     await button("Send a test event").click();
     await page.getByText("The test event was not delivered: could not connect").waitFor();
     await button("New secret").click();
+    await button("Replace the secret").click();
     await page.getByText("also signed with the previous secret").waitFor();
     assert.match(await page.locator("code.secret").textContent(), /^whsec_/);
     await button("I have saved it").click();
@@ -528,6 +528,8 @@ try {
     assert.ok(!asked.includes("aur_"), `a key stands in ${asked}`);
     assert.ok(asked.startsWith(url) || asked.startsWith("blob:") || asked === "about:blank", `${asked} was asked for`);
   }
+  // The page of webhooks asks for one that does not exist, to learn whether they are on.
+  browser.expect(/status of 404/);
   await browser.isQuiet();
   console.log("the console does all it says");
 } finally {

@@ -1,4 +1,5 @@
 //! The console in a real browser, before a real node: its story is told by `tests/console/story.mjs`.
+//! `truth.mjs` has the stories of old facts, conflicts, retries and typed input.
 //!
 //! The suite `core` finds or installs Chromium and what drives it. The pictures of every page, wide,
 //! narrow and dark, are left in `target/console` to be looked at.
@@ -15,6 +16,7 @@ use aureole_receipts::{
     Checkpoint, Digest, Head, Leaf, Log, SignerKey, TaskId, Tile, TileBytes, Writer,
 };
 use aureole_servers::Need;
+use aureole_tests::cluster::{Cluster, Layout};
 use aureole_tests::{KEY, Node, Options, fixture_path, plugin_path};
 use serde_json::{Value, json};
 
@@ -62,6 +64,69 @@ async fn the_console_does_all_it_says_in_a_real_browser() -> anyhow::Result<()> 
     );
     ensure!(!node.log()?.contains("panicked"), "the node panicked");
     Ok(())
+}
+
+/// Runs a story of `truth.mjs`.
+async fn truth(url: &str, arguments: &[&str]) -> anyhow::Result<()> {
+    let mut story = Command::new(Need::Node.require()?);
+    story
+        .arg(workspace().join("tests/console/truth.mjs"))
+        .args(arguments)
+        .env("AUREOLE_URL", url)
+        .env("AUREOLE_KEY", KEY)
+        .env("AUREOLE_BROWSER", Need::Browser.require()?)
+        .env("AUREOLE_BROWSER_TOOLS", Need::Browser.folder())
+        .stdin(Stdio::null());
+    let told = tokio::task::spawn_blocking(move || story.output()).await??;
+    let errors = String::from_utf8_lossy(&told.stderr);
+    ensure!(told.status.success(), "{errors}");
+    Ok(())
+}
+
+async fn truth_of_a_node(story: &str) -> anyhow::Result<()> {
+    let node = Node::with_plugins(&["range"]).await?;
+    truth(node.url(), &[story]).await
+}
+
+#[tokio::test]
+async fn no_page_shows_a_killed_or_stopped_leader_as_live() -> anyhow::Result<()> {
+    let layout = Layout {
+        workers: 1,
+        ..Layout::default()
+    };
+    let cluster = Cluster::with_plugins(layout, &["range"]).await?;
+    let mut coordinators = BTreeMap::new();
+    for (id, name) in (1..).zip(cluster.coordinators()) {
+        let (url, pid) = (cluster.url(&name)?, cluster.server(&name)?.id());
+        coordinators.insert(id, json!({"url": url, "pid": pid}));
+    }
+    let mut workers = Vec::new();
+    for name in cluster.workers() {
+        workers.push(cluster.server(&name)?.id());
+    }
+    let processes = json!({"coordinators": coordinators, "workers": workers}).to_string();
+    let leader = cluster.leader().await?;
+    truth(cluster.url(&leader)?, &["cluster", &processes]).await
+}
+
+#[tokio::test]
+async fn forms_send_only_changes_and_a_retry_makes_no_second_key() -> anyhow::Result<()> {
+    truth_of_a_node("administration").await
+}
+
+#[tokio::test]
+async fn typed_input_stays_and_results_go_when_their_input_changes() -> anyhow::Result<()> {
+    truth_of_a_node("input").await
+}
+
+#[tokio::test]
+async fn typed_input_reaches_the_page_that_proves_and_outlasts_its_prover() -> anyhow::Result<()> {
+    truth_of_a_node("prove").await
+}
+
+#[tokio::test]
+async fn a_list_keeps_updating_or_says_that_it_is_paused() -> anyhow::Result<()> {
+    truth_of_a_node("lists").await
 }
 
 fn leaf(index: u64) -> Leaf {

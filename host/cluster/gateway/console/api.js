@@ -2,11 +2,18 @@
 // in the tab's sessionStorage. It is sent only in the Authorization header, never in a URL.
 
 import { parse } from "./exact.js";
+import { hex } from "./sha256.js";
 
 const STORED = "aureole.key";
 // The node's address. A proxy may offer the node below a path.
 export const NODE = new URL("..", import.meta.url).href.slice(0, -1);
 const BASE = "/api/v1";
+// How long the node may take to begin its answer, in milliseconds. A stopped node accepts connections and never answers.
+const PATIENCE = 20_000;
+// A body adds the time that it needs on a slow link.
+const BYTES_PER_MILLISECOND = 50;
+// These requests wait for a worker or a receiver, and the node limits them itself.
+const SLOW = /[?&]wait=|\/(circuits|check|drawing|contract|bundle|setup|component|test)$/;
 
 let key = "";
 try {
@@ -16,6 +23,8 @@ try {
 }
 let refused = () => {};
 let codes;
+// The requests of `create` whose outcome is unknown. They have private inputs, so they stay in memory.
+const unanswered = new Map();
 
 // An error: the node's problem document, or one with the same fields if the request never reached the node.
 export class Problem extends Error {
@@ -38,6 +47,8 @@ export const forget = () => {
   key = "";
   sessionStorage.clear();
 };
+
+export const forgetRequests = () => unanswered.clear();
 
 // Registers a function to call when the node no longer accepts the key.
 export const onRefused = (told) => { refused = told; };
@@ -68,19 +79,26 @@ const refusal = (status, text) => {
 
 // Sends a request. Throws `console.network` if the node does not answer.
 const reach = async (path, options) => {
+  const late = new AbortController();
+  const limit = PATIENCE + (options.body?.length ?? 0) / BYTES_PER_MILLISECOND;
+  const timer = SLOW.test(path) ? undefined : setTimeout(() => late.abort(), limit);
+  // Older browsers cannot combine signals, and so have no time limit.
+  const signal = options.signal ? AbortSignal.any?.([options.signal, late.signal]) ?? options.signal : late.signal;
   try {
-    return await fetch(NODE + path, { ...options, cache: "no-store", credentials: "omit", referrerPolicy: "no-referrer" });
+    return await fetch(NODE + path, { ...options, signal, cache: "no-store", credentials: "omit", referrerPolicy: "no-referrer" });
   } catch (error) {
     if (options.signal?.aborted) throw error;
-    throw unreachable(error);
+    throw unreachable(late.signal.aborted ? `No answer came within ${Math.round(limit / 1000)} s.` : error);
+  } finally {
+    clearTimeout(timer);
   }
 };
 
 // One request; refusals are thrown as problems.
-const send = async (method, path, { body, type, signal, accept } = {}) => {
+const send = async (method, path, { body, signal, more } = {}) => {
   const answer = await reach(path.startsWith("/") ? path : `${BASE}/${path}`, {
     method,
-    headers: headers({ ...(type && { "content-type": type }), ...(accept && { accept }) }),
+    headers: headers({ ...(body !== undefined && { "content-type": "application/json" }), ...more }),
     body,
     signal,
   });
@@ -89,9 +107,8 @@ const send = async (method, path, { body, type, signal, accept } = {}) => {
 };
 
 // A JSON document; `text` is a body that is JSON already.
-export const call = async (method, path, { text, signal } = {}) => {
-  const type = text === undefined ? undefined : "application/json";
-  const answer = await send(method, path, { body: text, type, signal });
+export const call = async (method, path, { text, signal, headers: more } = {}) => {
+  const answer = await send(method, path, { body: text, signal, more });
   return answer.status === 204 ? undefined : answer.json();
 };
 
@@ -100,15 +117,43 @@ export const post = (path, body, signal) => call("POST", path, { text: JSON.stri
 export const replace = (path, body, signal) => call("PUT", path, { text: JSON.stringify(body), signal });
 export const remove = (path, signal) => call("DELETE", path, { signal });
 
-// The health document, which is also the body of a 503.
+// A document with its ETag.
+export const tagged = async (path, signal) => {
+  const answer = await send("GET", path, { signal });
+  return { document: await answer.json(), tag: answer.headers.get("etag") };
+};
+
+// Whether the node refused the request itself, so that a retry would be refused too.
+export const isFinal = (problem) => problem.status >= 400 && problem.status < 500 && ![401, 408, 429].includes(problem.status);
+
+// A document that may be gone, or hidden from this user.
+export const optional = (asked) => asked.catch((problem) => { if (!isFinal(problem)) throw problem; });
+
+// Creates something once. Until the outcome is known, a call with the same `intent` repeats the first request
+// with its Idempotency-Key, so a retry after a lost answer gets what the first attempt created.
+export const create = async (path, text, { intent = text, signal } = {}) => {
+  const name = `${path} ${intent}`;
+  const request = unanswered.get(name) ?? { text, headers: { "idempotency-key": hex(crypto.getRandomValues(new Uint8Array(16))) } };
+  unanswered.set(name, request);
+  try {
+    const made = await call("POST", path, { ...request, signal });
+    unanswered.delete(name);
+    return made;
+  } catch (problem) {
+    if (isFinal(problem) || problem.body?.task) unanswered.delete(name);
+    throw problem instanceof Problem || signal?.aborted ? problem : unreachable(problem);
+  }
+};
+
+// The health document, which is also the body of a 503. Its details need the key.
 export const health = async (signal) => {
-  const answer = await reach("/health/ready", { signal });
+  const answer = await reach("/health/ready", { headers: headers(), signal });
   const body = await answer.text();
   try {
     const found = JSON.parse(body);
     if (Array.isArray(found.checks)) return found;
   } catch { /* a proxy answered: reported below */ }
-  throw problemOf(answer.status, body);
+  throw refusal(answer.status, body);
 };
 
 export const text = async (path, signal) => (await send("GET", path, { signal })).text();
@@ -152,7 +197,7 @@ const eventOf = (block) => {
 
 // Reads server-sent events until the stream ends; EventSource could not send the key.
 export const events = async (path, told, signal) => {
-  const answer = await send("GET", path, { signal, accept: "text/event-stream" });
+  const answer = await send("GET", path, { signal, more: { accept: "text/event-stream" } });
   if (answer.status === 204) return;
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";

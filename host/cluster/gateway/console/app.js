@@ -1,8 +1,9 @@
 // The console's entry point: login, navigation, and the life of a page. The fragment of the URL
 // (`#/tasks/tsk_...`) names the page. Browsers do not send fragments, and no URL ever contains a key.
 
-import { forget, get, hasKey, onRefused } from "./api.js";
+import { forget, forgetRequests, get, hasKey, health, isFinal, onRefused } from "./api.js";
 import { h, put } from "./dom.js";
+import { liveFacts } from "./live.js";
 import { show as audit } from "./pages/audit.js";
 import { show as circuit } from "./pages/circuit.js";
 import { show as login } from "./pages/login.js";
@@ -16,9 +17,11 @@ import { show as tenant } from "./pages/tenant.js";
 import { show as tenants } from "./pages/tenants.js";
 import { one as webhook, show as webhooks } from "./pages/webhooks.js";
 import { show as workers } from "./pages/workers.js";
-import { badge, button, dismiss, heading, problemBox, say } from "./ui.js";
+import { badge, button, dismiss, heading, healthChecks, problemBox, say, section } from "./ui.js";
 
 const ADMIN = ["admin"];
+// The pause before a page that could not be read is tried again, in milliseconds.
+const RETRY = 3_000;
 
 // All pages. `name` is the first part of the path, `below` pages have an id after it, `listed` ones are in
 // the navigation, and `roles` limits which users see a page.
@@ -40,8 +43,9 @@ const PAGES = [
 
 const main = document.getElementById("main");
 let me;
-// The values in the forms of circuits. They are private, so they stay in memory and go with the login.
+// The values in the forms of circuits, and the credential of their user. They are private, so they stay in memory.
 const drafts = new Map();
+let writer;
 let ending = new AbortController();
 
 // The path and the query in the URL's fragment.
@@ -57,86 +61,103 @@ const pageOf = ({ parts }) => PAGES.find((page) =>
   page.name === (parts[0] ?? "") && Boolean(page.below) === parts.length > 1);
 
 const showNav = (current) => {
-  const seen = PAGES.filter((page) => page.listed && (!page.roles || page.roles.includes(me.role)));
+  const seen = PAGES.filter((page) => page.listed && (!page.roles || page.roles.includes(me?.role)));
   put(document.getElementById("nav"), h("ul", {}, seen.map((page) => h("li", {},
     h("a", { href: `#/${page.name}`, "aria-current": page.name === current?.name ? "page" : undefined }, page.title)))));
   put(document.getElementById("who"),
-    h("span", { class: "name", title: me.credential }, me.tenant), badge(me.role), button("Log out", leave, "small", { id: "log-out" }));
+    me && [h("span", { class: "name", title: me.credential }, me.tenant), badge(me.role)], button("Log out", leave, "small", { id: "log-out" }));
 };
 
-// What each page gets: its path and query, the logged-in user, and a timer that stops with the page.
-const contextOf = (at, signal) => ({
+// What each page gets: its path and query, the logged-in user, and `watch` for facts that change.
+const contextOf = (at, signal, watch) => ({
   me,
   drafts,
   signal,
+  watch,
   parts: at.parts.slice(1),
   query: at.query,
   may: (...roles) => roles.includes(me.role),
   go: (path) => { location.hash = `#/${path}`; },
   title: (text) => { document.title = `${text} · Aureole`; },
-  // Runs `act` now and then periodically. It pauses while the window is hidden or text is selected, so that
-  // a redraw does not destroy the selection. `failed` shows errors.
-  every: (millis, act, failed = () => {}) => {
-    const run = async () => {
-      try {
-        if (!document.hidden && getSelection().isCollapsed) await act();
-      } catch (problem) {
-        if (!signal.aborted) failed(problem);
-      }
-      if (!signal.aborted) setTimeout(run, millis);
-    };
-    return run();
-  },
 });
 
-const failed = (problem) => put(main, heading("This page cannot be shown"), problemBox(problem));
+// Shows why a page could not be read. If the node is at fault, it also shows the node's health, and tries again.
+const failed = async (problem, signal) => {
+  const mayPass = problem.body && !isFinal(problem);
+  const state = mayPass && await health(signal).catch(() => undefined);
+  if (signal.aborted) return;
+  put(main, heading("This page cannot be shown"), problemBox(problem),
+    mayPass && h("p", { class: "quiet" }, "It appears as soon as the node can answer."), state && section("This node", healthChecks(state)));
+  if (mayPass) setTimeout(() => signal.aborted || showPage("retry"), RETRY);
+};
 
-// Shows the current page and moves the focus to its title. The first page of a tab leaves the focus at the
-// top.
-const showPage = async (isFirst) => {
+const contentOf = async (page, at, signal) => {
+  if (!page) return [heading("Page not found"), h("p", {}, h("a", { href: "#/" }, "Go to the overview"))];
+  if (page.roles && !page.roles.includes(me.role)) return [heading(page.title), h("p", {}, `This page is for: ${page.roles.join(", ")}.`)];
+  const live = liveFacts(signal);
+  return [live.elements, await page.show(contextOf(at, signal, live.watch))];
+};
+
+// Shows the current page. `cause` is "start", "link" or "retry". Only a link moves the focus to the title.
+const showPage = async (cause) => {
   ending.abort();
   ending = new AbortController();
   const { signal } = ending;
-  if (!me) return showLogin();
+  dismiss();
+  if (!hasKey()) return showLogin();
   const at = place();
   const page = pageOf(at);
-  showNav(page);
-  document.title = `${page?.title ?? "Not found"} · Aureole`;
-  if (!page) return put(main, heading("Page not found"), h("p", {}, h("a", { href: "#/" }, "Go to the overview")));
-  if (page.roles && !page.roles.includes(me.role))
-    return put(main, heading(page.title), h("p", {}, `This page is for: ${page.roles.join(", ")}.`));
-  put(main, heading(page.title), h("p", { class: "quiet" }, "Loading …"));
-  try {
-    const made = await page.show(contextOf(at, signal));
-    if (signal.aborted) return undefined;
-    put(main, made);
-  } catch (problem) {
-    if (signal.aborted) return undefined;
-    failed(problem);
+  const title = page?.title ?? "Not found";
+  document.title = `${title} · Aureole`;
+  if (cause !== "retry") {
+    showNav(page);
+    put(main, me && heading(title), h("p", { class: "quiet" }, "Loading …"));
   }
+  try {
+    if (!me) {
+      know(await get("me", signal));
+      showNav(page);
+    }
+    const made = await contentOf(page, at, signal);
+    if (signal.aborted) return undefined;
+    put(main, ...made);
+    say(`${title} shown`);
+  } catch (problem) {
+    await failed(problem, signal);
+  }
+  if (signal.aborted || cause !== "link") return undefined;
   window.scrollTo(0, 0);
-  if (!isFirst) main.querySelector("h1")?.focus({ preventScroll: true });
-  return say(`${page.title} shown`);
+  return main.querySelector("h1")?.focus({ preventScroll: true });
 };
 
 const showLogin = (problem) => {
   dismiss();
-  drafts.clear();
   put(document.getElementById("nav"));
   put(document.getElementById("who"));
   document.title = "Log in · Aureole";
-  put(main, login(enter, problem));
+  put(main, login((found) => {
+    know(found);
+    showPage("link");
+  }, problem));
   main.querySelector("input")?.focus();
 };
 
-// After a successful login: `found` is the answer of GET /api/v1/me.
-const enter = (found, isFirst = false) => {
+const discardDrafts = () => {
+  for (const draft of drafts.values()) draft.discard();
+  drafts.clear();
+  forgetRequests();
+};
+
+// `found` is the answer of GET /api/v1/me. A user whose token has expired gets the drafts back after a new login.
+const know = (found) => {
   me = found;
-  showPage(isFirst);
+  if (writer !== me.credential) discardDrafts();
+  writer = me.credential;
 };
 
 const leave = () => {
   forget();
+  discardDrafts();
   me = undefined;
   ending.abort();
   if (location.hash !== "" && location.hash !== "#/") location.hash = "#/";
@@ -144,29 +165,19 @@ const leave = () => {
 };
 
 onRefused((problem) => {
-  if (!me) return;
+  // The login form shows its own refusal.
+  if (main.querySelector(".login")) return;
   forget();
   me = undefined;
   ending.abort();
   showLogin(problem);
 });
 
-window.addEventListener("hashchange", () => showPage(false));
+window.addEventListener("hashchange", () => showPage("link"));
 document.getElementById("skip").addEventListener("click", (event) => {
   // The fragment selects the page, so the link must not change it. Move the focus directly.
   event.preventDefault();
   main.focus();
 });
 
-const start = async () => {
-  if (!hasKey()) return showLogin();
-  try {
-    return enter(await get("me"), true);
-  } catch (problem) {
-    if (problem.status !== 401) return failed(problem);
-    forget();
-    return showLogin(problem);
-  }
-};
-
-start();
+showPage("start");

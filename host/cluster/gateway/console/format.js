@@ -39,9 +39,9 @@ export const span = (millis) => {
   return `${Math.round(millis / 86_400_000)} d`;
 };
 
-const ago = (instant, now) => {
+export const ago = (instant, now) => {
   const millis = now - instant;
-  if (Math.abs(millis) < 2_000) return "now";
+  if (Math.abs(millis) < 2_000) return "just now";
   const text = Math.abs(millis) < 59_500 ? `${Math.round(Math.abs(millis) / 1000)} s` : span(Math.abs(millis));
   return millis > 0 ? `${text} ago` : `in ${text}`;
 };
@@ -52,6 +52,14 @@ export const when = (text) => {
   const instant = new Date(text);
   if (Number.isNaN(instant.valueOf())) return text;
   return h("time", { datetime: text, title: instant.toLocaleString("sv") }, ago(instant, Date.now()));
+};
+
+// Keeps the relative times on the page true. A selected one stays, because a change would end the selection.
+export const updateTimes = () => {
+  for (const time of document.querySelectorAll("time")) {
+    const text = ago(new Date(time.dateTime), Date.now());
+    if (text !== time.textContent && !getSelection().containsNode(time, true)) time.textContent = text;
+  }
 };
 
 // Shortens a digest or id for a table, with the full text as a tooltip.

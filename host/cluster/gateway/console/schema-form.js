@@ -63,7 +63,7 @@ const hints = (schema) => [
 ].filter(Boolean).join(" ");
 
 // The names of fields that hide other values. They start with a random value.
-const BLINDING = /blind|salt|randomness|trapdoor/i;
+export const BLINDING = /blind|salt|randomness|trapdoor/i;
 
 // By text field, the function that gives it the value of a new form.
 const resets = new WeakMap();
@@ -132,23 +132,41 @@ const typed = (name, schema, given, required, isNumber) => {
   return { element, text, example, controls: [control] };
 };
 
+// Renames a list's item, with the items of its own lists.
+const rename = (element, from, to) => {
+  const renamed = (text) => text.replace(from, () => to);
+  for (const title of element.querySelectorAll("label, legend"))
+    for (const text of title.childNodes) if (text instanceof Text) text.data = renamed(text.data);
+  for (const control of element.querySelectorAll("[aria-label]")) control.ariaLabel = renamed(control.ariaLabel);
+};
+
 const listed = (name, schema, given, context) => {
   const items = [];
   const place = h("div", { class: "items" });
   const least = Math.min(schema.minItems ?? 0, ITEMS_MAX);
   const most = Math.min(schema.maxItems ?? ITEMS_MAX, ITEMS_MAX);
+  // It changes if this list is an item of another one.
+  const title = document.createTextNode(name);
+  const changed = () => element.dispatchEvent(new Event("input", { bubbles: true }));
+  const remove = (index) => {
+    items.splice(index, 1);
+    for (let at = index; at < items.length; at += 1) rename(items[at].element, `${title.data} ${at + 1}`, `${title.data} ${at}`);
+    show();
+    changed();
+    place.querySelector("input, button")?.focus();
+  };
   const show = () => put(place, items.map((item, index) => h("div", { class: "item" }, item.element,
-    button("Remove", () => { items.splice(index, 1); show(); place.querySelector("input, button")?.focus(); }, "small", { "aria-label": `Remove ${name} ${index}` }))));
+    button("Remove", () => remove(index), "small", { "aria-label": `Remove ${title.data} ${index}` }))));
   const add = (value) => {
     if (items.length >= most) return;
     const inner = schema.prefixItems?.[items.length] ?? schema.items ?? {};
-    items.push(node(`${name} ${items.length}`, inner, value, true, context));
+    items.push(node(`${title.data} ${items.length}`, inner, value, true, context));
     show();
   };
   const start = Array.isArray(given) ? given.slice(0, most) : [];
   for (let index = 0; index < Math.max(least, start.length); index += 1) add(start[index]);
-  const more = button("Add", () => { add(); items.at(-1)?.element.querySelector("input, select, textarea")?.focus(); }, "small");
-  const element = h("fieldset", {}, h("legend", {}, name), schema.description && h("p", { class: "hint" }, prose(schema.description)), place, more);
+  const more = button("Add", () => { add(); changed(); items.at(-1)?.element.querySelector("input, select, textarea")?.focus(); }, "small");
+  const element = h("fieldset", {}, h("legend", {}, title), schema.description && h("p", { class: "hint" }, prose(schema.description)), place, more);
   const text = (missing) => `[${items.map((item) => item.text(missing) ?? "null").join(",")}]`;
   const example = () => {
     if (items.length === 0) add();
@@ -208,11 +226,17 @@ const varied = (name, schema, given, required, context) => {
   const options = schema.oneOf ?? schema.anyOf;
   const place = h("div", {});
   let current;
+  // A variant keeps its values while another one is shown.
+  const made = [];
   const names = options.map((option, index) => [String(index), resolve(option, context.root).title ?? option?.description ?? `form ${index + 1}`]);
   const first = Math.max(0, options.findIndex((option) => suits(resolve(option, context.root), given)));
-  const control = choice(names, String(first), () => show());
+  const control = choice(names, String(first), () => {
+    show();
+    // The selection's own input event came before the fields changed.
+    element.dispatchEvent(new Event("input", { bubbles: true }));
+  });
   const show = (value) => {
-    current = node(name, options[Number(control.value)], value, required, { ...context, depth: context.depth + 1 });
+    current = made[control.value] ??= node(name, options[Number(control.value)], value, required, { ...context, depth: context.depth + 1 });
     put(place, current.element);
   };
   show(given);
@@ -240,8 +264,9 @@ const node = (name, written, given, required, context) => {
 };
 
 // Builds the form for a schema. `text` returns its JSON, with its argument in place of a missing number.
-// `example` fills the empty fields, `reset` gives all text fields but one their starting value, and `mark`
-// highlights the field at an error's JSON pointer. `labels` names a badge for each field at the top.
+// `example` fills the empty fields, `reset` gives all text fields but one their starting value and returns the new
+// values by the old ones, and `mark` highlights the field at an error's JSON pointer.
+// `labels` names a badge for each field at the top.
 export const schemaForm = (schema, given, labels) => {
   const made = node("input", schema ?? {}, given, true, { root: schema ?? {}, depth: 0, top: true, labels });
   const mark = (pointer) => {
@@ -252,8 +277,14 @@ export const schemaForm = (schema, given, labels) => {
   };
   const clear = () => made.element.querySelectorAll(".wrong").forEach((each) => each.classList.remove("wrong"));
   const reset = (kept) => {
-    for (const control of made.element.querySelectorAll("input, textarea"))
-      if (control !== kept && resets.has(control)) control.value = resets.get(control)();
+    const replaced = new Map();
+    for (const control of made.element.querySelectorAll("input, textarea")) {
+      if (control === kept || !resets.has(control)) continue;
+      const old = control.value;
+      control.value = resets.get(control)();
+      replaced.set(old, control.value);
+    }
+    return replaced;
   };
   return { element: made.element, text: (missing) => made.text(missing) ?? "null", example: () => made.example?.(), reset, mark, clear };
 };

@@ -1,13 +1,13 @@
 // Building blocks of pages: tables, badges, errors, dialogs, meters. They keep no state.
 
-import { explained } from "./api.js";
+import { explained, Problem } from "./api.js";
 import { fresh, h, prose, put } from "./dom.js";
 
 // The colour of each state. A badge always shows the state's name too.
 const TONES = {
   done: "good", ready: "good", ok: "good", current: "good", joined: "good", satisfied: "good", valid: "good", delivered: "good", leader: "good",
   running: "busy", inspecting: "busy", preparing: "busy", queued: "wait", public: "wait", draining: "wait", superseded: "wait", pending: "wait", learner: "wait",
-  failed: "bad", rejected: "bad", revoked: "bad", quarantined: "bad", "set aside": "bad", missing: "bad", suspended: "bad", invalid: "bad", dead: "bad",
+  failed: "bad", rejected: "bad", revoked: "bad", quarantined: "bad", "set aside": "bad", failing: "bad", "not ready": "bad", "not answering": "bad", gone: "bad", "tenant suspended": "bad", suspended: "bad", invalid: "bad", dead: "bad",
 };
 
 export const badge = (state) => h("span", { class: `badge ${TONES[state] ?? "plain"}` }, state);
@@ -118,9 +118,34 @@ export const doing = async (control, place, act) => {
   }
 };
 
+// Runs a form's action, and shows its result or error in `place` until the user changes the form.
+export const answering = async (control, place, act) => {
+  let isCurrent = true;
+  control.form.addEventListener("input", () => {
+    isCurrent = false;
+    put(place);
+  }, { once: true });
+  const result = await doing(control, place, act);
+  if (result && isCurrent) put(place, result);
+};
+
+// The text of a field that must not be empty.
+export const filled = (control) => {
+  if (control.value.trim() !== "") return control.value.trim();
+  control.focus();
+  throw new Problem({ code: "console.field", title: `the field ${control.labels[0].textContent} is empty`, detail: "Fill it in, and try again." });
+};
+
+// Makes the browser ask before the user leaves a document that has the only copy of something. Returns a function that ends this.
+export const warnOnLeaving = (isNeeded) => {
+  const warn = (event) => { if (isNeeded()) event.preventDefault(); };
+  addEventListener("beforeunload", warn);
+  return () => removeEventListener("beforeunload", warn);
+};
+
 // A modal dialog. The browser keeps the focus inside and closes it on Escape; the focus then returns to the
 // opener. `make` gets a function that closes the dialog, and returns its content.
-export const dialog = (title, make) => {
+export const dialog = (title, make, isKept = () => false) => {
   const id = fresh("dialog");
   const opener = document.activeElement;
   const box = h("dialog", { "aria-labelledby": id });
@@ -128,7 +153,10 @@ export const dialog = (title, make) => {
   // The form is never submitted natively. The node validates the fields and explains errors.
   const form = h("form", { novalidate: true, onsubmit: (event) => event.preventDefault() }, make(close));
   box.append(h("h2", { id }, title), form);
+  box.addEventListener("cancel", (event) => { if (isKept()) event.preventDefault(); });
   box.addEventListener("close", () => {
+    // Browsers do not let a page refuse a second Escape.
+    if (isKept()) return box.showModal();
     box.remove();
     if (opener?.isConnected) opener.focus();
   });
@@ -137,7 +165,19 @@ export const dialog = (title, make) => {
   return box;
 };
 
-// Closes every dialog, because its page is gone.
+// Shows a secret that the API never returns again. Only its own button closes the dialog.
+export const secretDialog = (title, name, secret, ...texts) => {
+  let isSaved = false;
+  const stopWarning = warnOnLeaving(() => true);
+  dialog(title, (close) => [texts, h("p", {}, copyable(name, secret, "secret")),
+    h("div", { class: "buttons" }, button("I have saved it", () => {
+      isSaved = true;
+      stopWarning();
+      close();
+    }, "main"))], () => !isSaved);
+};
+
+// Closes the dialogs, because their page is gone.
 export const dismiss = () => document.querySelectorAll("dialog[open]").forEach((box) => box.close());
 
 // Asks before something that cannot be undone.
@@ -148,6 +188,12 @@ export const ask = (title, text, verb, act) => dialog(title, (close) => {
     if (done) close();
   }, "danger");
   return [h("p", {}, text), place, h("div", { class: "buttons" }, go, button("Go back", close))];
+});
+
+// Asks the same way, and resolves to the user's answer.
+export const agreed = (title, text, verb) => new Promise((resolve) => {
+  let isAgreed = false;
+  ask(title, text, verb, () => { isAgreed = true; }).addEventListener("close", () => resolve(isAgreed));
 });
 
 // A labelled control.
@@ -186,6 +232,13 @@ export const checklist = (checks) => h("ul", { class: "checks" }, checks.map(({ 
     h("span", { class: "mark", "aria-hidden": "true" }, ok === true ? "✓" : ok === false ? "✗" : "–"),
     h("span", {}, h("span", { class: "hidden-text" }, ok === true ? "passed: " : ok === false ? "failed: " : "not checked: "), name,
       note && h("span", { class: "quiet" }, prose(` ${note}`))))));
+
+// A node's health checks.
+export const healthChecks = (health) => table("What the node depends on", [
+  ["Check", (check) => check.name],
+  ["State", (check) => badge(check.ok ? "ok" : "failing")],
+  ["Details", (check) => prose(check.detail), "wide"],
+], health.checks);
 
 // Indented JSON in a collapsed section.
 export const folded = (title, value) => h("details", {}, h("summary", {}, title),

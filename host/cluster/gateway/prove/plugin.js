@@ -28,24 +28,58 @@ const readCircuit = (json) => {
   return { id, component, plugin, params: JSON.stringify(params).replace(tokens, (index, string) => string ?? numbers[Number(index)]) };
 };
 
-/** @type {(prover: Prover, hasDefaults: boolean, left: AbortSignal) => unknown} */
-const inputSection = (prover, hasDefaults, left) => {
+/** @typedef {ReturnType<typeof inputDraft>} Draft */
+
+/** @type {Map<string, Draft>} The inputs by plugin and schema. They outlast a prover and this view, in memory only. */
+const drafts = new Map();
+
+/** @type {(prover: Prover, hasDefaults: boolean) => Draft} */
+const draftOf = (prover, hasDefaults) => {
+  const name = JSON.stringify([prover.name, prover.inputSchema]);
+  const known = drafts.get(name);
+  if (known?.isTyped()) return known;
+  known?.discard();
   const draft = inputDraft(prover.inputSchema, hasDefaults);
-  const size = h("p", { class: "quiet" }, `The circuit has 2^${prover.k} rows. This browser proves with ${counted(prover.threads, "thread")}.`);
-  return section(`2. Write an input for ${prover.name}@${prover.version}`, size, workForm("Prove", [draft.element], left, async (options) => {
+  drafts.set(name, draft);
+  return draft;
+};
+
+/** @type {(prover: Prover, draft: Draft, left: AbortSignal) => unknown[]} */
+const proveForm = (prover, draft, left) => [
+  h("p", { class: "quiet" }, `The circuit has 2^${prover.k} rows. This browser proves with ${counted(prover.threads, "thread")}.`),
+  workForm("Prove", [draft.element], left, async (options) => {
     draft.clear();
     try {
-      return proved(`${prover.name}-proof.json`, await prover.prove(draft.text(), options));
+      const input = draft.text();
+      const file = await prover.prove(input, options);
+      draft.proved(input);
+      return proved(`${prover.name}-proof.json`, file);
     } catch (error) {
       const { path } = /** @type {AureoleError} */ (error);
       if (path) draft.mark(path);
       throw error;
     }
-  }));
+  }, draft.mayProve),
+];
+
+/**
+ * Asks the console's tab that opened this one for its input. The answer comes before any prover is loaded.
+ * @type {(tab: string | null, left: AbortSignal) => { text?: string }}
+ */
+const inputOfConsole = (tab, left) => {
+  /** @type {{ text?: string }} */
+  const input = {};
+  if (!tab) return input;
+  const channel = new BroadcastChannel(tab);
+  channel.onmessage = ({ data }) => { input.text = data; };
+  channel.postMessage("input");
+  left.addEventListener("abort", () => channel.close());
+  return input;
 };
 
 /** @type {(query: URLSearchParams, left: AbortSignal) => Promise<unknown[]>} */
 export const pluginView = async (query, left) => {
+  const handed = inputOfConsole(query.get("tab"), left);
   /** @type {Plugin[]} */
   const plugins = hasKey() ? (await get("plugins", left)).plugins : [];
   const id = query.get("circuit");
@@ -62,13 +96,15 @@ export const pluginView = async (query, left) => {
   const params = h("textarea", { rows: 2, spellcheck: "false" }, linkedParams);
   const [ofFile, input] = [h("div", { hidden: true }, field("Component", component)), h("div", {})];
 
-  // A loaded prover and its form last until the user changes what they were made from.
+  // A loaded prover lasts until the user changes what it was made from. Typed values stay in sight.
   let loaded = new AbortController();
+  /** @type {{ title: string, draft: Draft } | undefined} */
+  let shown;
   const unload = () => {
     loaded.abort();
     loaded = new AbortController();
     ofFile.hidden = plugin.value !== FILE;
-    put(input);
+    put(input, shown?.draft.isTyped() && section(shown.title, h("p", { class: "notice" }, "Your values are kept. Press Load to go on."), shown.draft.element));
   };
   left.addEventListener("abort", unload);
   const fields = h("fieldset", { class: "bare", oninput: unload },
@@ -90,7 +126,12 @@ export const pluginView = async (query, left) => {
     fields.disabled = true;
     const prover = await load().finally(() => { fields.disabled = false; });
     loaded.signal.addEventListener("abort", () => prover.close());
-    put(input, inputSection(prover, !written, loaded.signal));
+    shown = { title: `2. Write an input for ${prover.name}@${prover.version}`, draft: draftOf(prover, !written) };
+    if (handed.text !== undefined && plugin.value === circuit?.component) {
+      shown.draft.take(handed.text);
+      handed.text = undefined;
+    }
+    put(input, section(shown.title, proveForm(prover, shown.draft, loaded.signal)));
   });
   return [
     heading("Prove in this browser"),

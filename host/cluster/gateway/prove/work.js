@@ -32,8 +32,9 @@ const problemOf = (/** @type {Error & { code?: string }} */ error) =>
  * @param {unknown[]} fields
  * @param {AbortSignal} left Aborted when the form is gone.
  * @param {(options: Required<CallOptions>) => Promise<unknown>} work
+ * @param {() => Promise<boolean>} mayStart
  */
-export const workForm = (verb, fields, left, work) => {
+export const workForm = (verb, fields, left, work, mayStart = async () => true) => {
   const [running, result] = [h("div", { class: "buttons", hidden: true }), h("div", {})];
   const go = h("button", { type: "submit", class: "main" }, verb);
   let stop = new AbortController();
@@ -42,8 +43,6 @@ export const workForm = (verb, fields, left, work) => {
     stop.abort();
     put(result);
   };
-  // Buttons among the fields change them without an input event.
-  const onclick = (/** @type {Event} */ { target }) => target instanceof HTMLButtonElement && withdraw();
   const run = async () => {
     stop = new AbortController();
     const { signal } = stop;
@@ -61,11 +60,12 @@ export const workForm = (verb, fields, left, work) => {
       put(running).hidden = true;
     }
   };
-  const onsubmit = (/** @type {Event} */ event) => {
+  const onsubmit = async (/** @type {Event} */ event) => {
     event.preventDefault();
+    if (!await mayStart()) return;
     doing(go, result, run).then(() => (go.form.querySelector(".wrong") ?? result).scrollIntoView({ block: "nearest" }));
   };
-  return h("form", { onsubmit }, h("div", { oninput: withdraw, onclick }, fields), h("div", { class: "buttons" }, go), running, result);
+  return h("form", { onsubmit }, h("div", { oninput: withdraw }, fields), h("div", { class: "buttons" }, go), running, result);
 };
 
 /**

@@ -28,10 +28,10 @@ macro_rules! files {
 }
 
 /// Every file, by its path below [`PATH`].
-const FILES: [(&str, &str); 35] = files![
+const FILES: [(&str, &str); 37] = files![
     "index.html" "style.css" "parts.css" "icon.svg"
-    "api.js" "app.js" "charts.js" "dom.js" "draft.js" "exact.js" "format.js"
-    "log.js" "reading.js" "recent.js" "schema-form.js" "sha256.js" "snippets.js" "ui.js"
+    "api.js" "app.js" "changes.js" "charts.js" "dom.js" "draft.js" "exact.js" "format.js"
+    "live.js" "log.js" "reading.js" "recent.js" "schema-form.js" "sha256.js" "snippets.js" "ui.js"
     "pages/audit.js" "pages/circuit.js" "pages/failures.js" "pages/keys.js" "pages/login.js"
     "pages/overview.js" "pages/plugin.js" "pages/plugins.js" "pages/receipts.js" "pages/task.js"
     "pages/tasks.js" "pages/tenant.js" "pages/tenants.js" "pages/trial.js" "pages/verification.js"

@@ -1,14 +1,15 @@
 // A circuit: its shape, gates and layout, what it costs, its key, and a form to try it.
 
-import { get, getPlugin, post, replace, withQuery } from "../api.js";
+import { get, getPlugin, optional, post, replace, withQuery } from "../api.js";
 import { h, prose, put } from "../dom.js";
 import { bytes, number, quantile, span, when, words } from "../format.js";
-import { badge, button, copyable, dialog, doing, facts, field, folded, heading, link, lints, problemBox, save, section, submit, table, tile } from "../ui.js";
+import { badge, button, copyable, dialog, doing, facts, field, filled, folded, heading, link, lints, problemBox, save, section, submit, table, tile } from "../ui.js";
 import { STAGES, newest } from "./overview.js";
-import { trial } from "./trial.js";
+import { revocation, trial } from "./trial.js";
 
 // Circuits up to this k are drawn automatically, larger ones on request.
 const READ_MAX_K = 16;
+const REFRESH = 3_000;
 
 const shapeTiles = (circuit) => h("div", { class: "tiles" },
   tile("Rows", `2^${circuit.shape.k}`, `${number(circuit.shape.rows_used)} used`),
@@ -98,7 +99,7 @@ const publish = (circuit, context, again) => dialog("Publish the verifying key",
   const name = h("input", { type: "text", required: true, autocomplete: "off" });
   const told = h("div", {});
   const go = submit("Publish", async () => {
-    if (await doing(go, told, () => replace(`verifying-keys/${encodeURIComponent(name.value.trim())}`, { circuit: circuit.id }, context.signal))) {
+    if (await doing(go, told, () => replace(`verifying-keys/${encodeURIComponent(filled(name))}`, { circuit: circuit.id }, context.signal))) {
       close();
       again();
     }
@@ -110,7 +111,7 @@ const revoke = (circuit, context, again) => dialog("Revoke the verifying key", (
   const reason = h("input", { type: "text", required: true, maxlength: 512, autocomplete: "off" });
   const told = h("div", {});
   const go = submit("Revoke", async () => {
-    if (await doing(go, told, () => post(`circuits/${circuit.id}/revocation`, { reason: reason.value.trim() }, context.signal))) {
+    if (await doing(go, told, () => post(`circuits/${circuit.id}/revocation`, { reason: filled(reason) }, context.signal))) {
       close();
       again();
     }
@@ -119,30 +120,18 @@ const revoke = (circuit, context, again) => dialog("Revoke the verifying key", (
     field("Reason", reason, "Shown with every proof under this key."), told, h("div", { class: "buttons" }, go, button("Cancel", close))];
 });
 
-const keySection = (circuit, context) => {
-  const place = h("div", {});
-  const look = async () => {
-    try {
-      const key = await get(`circuits/${circuit.id}/key`, context.signal);
-      put(place,
-        key.revoked && h("div", { class: "problem" }, h("p", {}, badge("revoked"), " ", when(key.revoked.at), ": ", key.revoked.reason)),
-        facts(["Key", copyable("the key's digest", key.key_digest)], ["Circuit digest", h("code", {}, key.circuit_digest)],
-          ["Published as", key.names.length > 0 ? key.names.join(", ") : "not published"]),
-        h("div", { class: "buttons" },
-          context.may("admin", "author") && button("Publish under a name", () => publish(circuit, context, look)),
-          context.may("admin") && !key.revoked && button("Revoke", () => revoke(circuit, context, look), "danger")));
-    } catch (problem) {
-      if (!context.signal.aborted) put(place, problemBox(problem));
-    }
-  };
-  look();
-  return place;
-};
+const keyFacts = (circuit, key, context, again) => [
+  facts(["Key", copyable("the key's digest", key.key_digest)], ["Circuit digest", h("code", {}, key.circuit_digest)],
+    ["Published as", key.names.length > 0 ? key.names.join(", ") : "not published"]),
+  !key.revoked && h("div", { class: "buttons" },
+    context.may("admin", "author") && button("Publish under a name", () => publish(circuit, context, again)),
+    context.may("admin") && button("Revoke", () => revoke(circuit, context, again), "danger"))];
 
 const forgeable = () => h("div", { class: "problem" }, h("p", {}, "For trials only: this node was started with --unsafe-setup, and anybody can forge its proofs."));
 
-const ready = (circuit, plugin, tasks, context) => [
-  context.may("admin", "author", "submitter") && section("Make a proof", trial(circuit, plugin, context)),
+// The parts of a ready circuit. They are built once, and the page fills the places with the facts that change.
+const ready = (circuit, plugin, places, context) => [
+  context.may("admin", "author", "submitter") && (plugin?.state ?? "ready") === "ready" && section("Make a proof", trial(circuit, plugin, context)),
   section("Shape", shapeTiles(circuit), circuit.lints?.length > 0 && lints(circuit.lints),
     table("Public inputs", [
       ["Public input", (each) => h("code", {}, each.name)],
@@ -151,40 +140,43 @@ const ready = (circuit, plugin, tasks, context) => [
       ["Elements", (each) => number(each.rows), "right"],
     ], circuit.public_inputs ?? [], "No public inputs.")),
   section("Gates and layout", reading(circuit, context.signal)),
-  section("Cost", cost(circuit, tasks)),
+  section("Cost", places.cost),
   circuit.contract && section("Contract on Ethereum",
     circuit.contract.forgeable && forgeable(),
     onChain(circuit, context)),
   circuit.setup && section("Proof system",
     circuit.setup.forgeable && forgeable(),
     h("p", {}, h("code", {}, circuit.setup.backend), ". No contract on Ethereum verifies its proofs.")),
-  section("Verifying key", keySection(circuit, context)),
+  section("Verifying key", places.key),
 ];
 
 export const show = async (context) => {
   const { signal } = context;
   const id = encodeURIComponent(context.parts[0]);
-  const circuit = await get(`circuits/${id}`, signal);
-  const [plugin, page] = await Promise.all([
-    getPlugin(circuit.component, signal).catch(() => undefined),
-    get(withQuery("tasks", { circuit: circuit.id, limit: 50 }), signal),
-  ]);
-  const place = h("div", {});
-  const fill = (shown, tasks) => put(place,
-    heading("Circuit", badge(shown.state)),
-    facts(["Id", copyable("the circuit's id", shown.id)], ["Plugin", link(shown.plugin ?? "its plugin", `plugins/${shown.component}`)],
-      ["Parameters", h("code", {}, JSON.stringify(shown.params))], ["Registered", when(shown.registered_at)]),
-    shown.problem && problemBox({ body: shown.problem }),
-    shown.state === "preparing" && h("p", {}, "A worker is building the circuit and its keys. This page updates automatically."),
-    shown.state === "ready" && ready(shown, plugin, tasks, context),
-    section("Newest tasks", newest(tasks.slice(0, 10)), h("p", {}, link("All tasks of this circuit", `tasks?circuit=${shown.id}`))),
-    folded("Circuit as JSON", shown));
-  fill(circuit, page.tasks);
-  const wait = async () => {
-    let found = circuit;
-    while (found.state === "preparing" && !signal.aborted) found = await get(`circuits/${id}?wait=30s`, signal);
-    if (!signal.aborted) fill(found, page.tasks);
+  const [head, parts, tasks, json] = Array.from({ length: 4 }, () => h("div", {}));
+  const places = { cost: h("div", {}), key: h("div", {}) };
+  const read = async () => {
+    const circuit = await get(`circuits/${id}`, signal);
+    const [plugin, page, key] = await Promise.all([optional(getPlugin(circuit.component, signal)),
+      get(withQuery("tasks", { circuit: circuit.id, limit: 50 }), signal), circuit.state === "ready" && get(`circuits/${id}/key`, signal)]);
+    return { circuit, plugin, page, key };
   };
-  if (circuit.state === "preparing") wait().catch((problem) => { if (!signal.aborted) put(place, heading("Circuit"), problemBox(problem)); });
-  return place;
+  let state;
+  const { again } = await context.watch(REFRESH, [head, tasks, places.cost, places.key], read, ({ circuit, plugin, page, key }) => {
+    put(head, heading("Circuit", badge(key.revoked ? "revoked" : circuit.state)),
+      facts(["Id", copyable("the circuit's id", circuit.id)], ["Plugin", link(circuit.plugin ?? "its plugin", `plugins/${circuit.component}`)],
+        ["Parameters", h("code", {}, JSON.stringify(circuit.params))], ["Registered", when(circuit.registered_at)]),
+      circuit.problem && problemBox({ body: circuit.problem }),
+      revocation(key.revoked, "The circuit takes no new tasks, and its proofs are not valid."),
+      plugin && plugin.state !== "ready" && problemBox({ body: { title: `the plugin is ${plugin.state}`, code: "", detail: "It accepts no new tasks." } }),
+      circuit.state === "preparing" && h("p", {}, "A worker is building the circuit and its keys. This page updates automatically."));
+    put(tasks, newest(page.tasks.slice(0, 10)));
+    put(places.cost, cost(circuit, page.tasks));
+    put(places.key, key && keyFacts(circuit, key, context, () => again()));
+    if (state === circuit.state) return;
+    state = circuit.state;
+    put(parts, state === "ready" && ready(circuit, plugin, places, context));
+    put(json, folded("Circuit as JSON", circuit));
+  });
+  return [head, parts, section("Newest tasks", tasks, h("p", {}, link("All tasks of this circuit", `tasks?circuit=${id}`))), json];
 };

@@ -5,7 +5,7 @@ import { bars } from "../charts.js";
 import { h, prose, put } from "../dom.js";
 import { number, quantile, short, span, when } from "../format.js";
 import { Recent } from "../recent.js";
-import { badge, heading, link, problemBox, section, table, tile, unseen } from "../ui.js";
+import { badge, heading, healthChecks, link, section, table, tile, unseen } from "../ui.js";
 import { usage } from "./tenant.js";
 
 const HOUR = 3_600_000;
@@ -20,16 +20,12 @@ export const isRefused = (task) => task.state === "failed" && task.error?.status
 const isFailure = (task) => task.state === "failed" && !isRefused(task);
 
 // The plugins that a first proof can use.
-const firstProof = (context) => {
-  const place = h("div", {}, h("p", { class: "quiet" }, "Looking for plugins …"));
-  get("plugins", context.signal).then(({ plugins }) => {
-    const usable = plugins.filter((plugin) => plugin.state === "ready" && plugin.default_circuit).slice(0, STARTS_MAX);
-    if (usable.length === 0)
-      return put(place, h("p", {}, "A proof needs a plugin, and this tenant has none that is ready. An author uploads one on the page ", link("Plugins", "plugins"), "."));
-    return put(place, h("p", {}, "Choose a plugin. Its page has a form with an example, and the button Prove."),
-      h("div", { class: "starts" }, usable.map((plugin) => link([h("strong", {}, plugin.name), h("span", {}, prose(plugin.summary))], `plugins/${plugin.digest}`))));
-  }, (problem) => put(place, problemBox(problem)));
-  return section("Make your first proof", place);
+const starts = (plugins) => {
+  const usable = plugins.filter((plugin) => plugin.state === "ready" && plugin.default_circuit).slice(0, STARTS_MAX);
+  if (usable.length === 0)
+    return h("p", {}, "A proof needs a plugin, and this tenant has none that is ready. An author uploads one on the page ", link("Plugins", "plugins"), ".");
+  return [h("p", {}, "Choose a plugin. Its page has a form with an example, and the button Prove."),
+    h("div", { class: "starts" }, usable.map((plugin) => link([h("strong", {}, plugin.name), h("span", {}, prose(plugin.summary))], `plugins/${plugin.digest}`)))];
 };
 
 const tiles = (recent, workers) => {
@@ -119,39 +115,38 @@ export const newest = (tasks) => table("Tasks", [
   ["Error", (task) => (task.error ? h("code", {}, task.error.code) : "")],
 ], tasks, "No tasks.");
 
-const checksOf = (state) => table("What the node depends on", [
-  ["Check", (check) => check.name],
-  ["State", (check) => badge(check.ok ? "ok" : "missing")],
-  ["Details", (check) => prose(check.detail)],
-], state.checks);
-
 export const show = async (context) => {
   const { signal } = context;
   const recent = new Recent(HOUR, signal);
-  const [top, chart, times, broken, list, node, own, told] = Array.from({ length: 8 }, () => h("div", {}));
+  const [first, top, chart, times, broken, list, node, own] = Array.from({ length: 8 }, () => h("div", {}));
   const [, { usage: used }] = await Promise.all([recent.load(), get("me", signal)]);
   const isNew = used.proofs === 0 && context.may("admin", "author", "submitter");
+  const isAdmin = context.may("admin");
   const activity = h("div", {}, top, h("div", { class: "columns" }, section("Throughput", chart), section("Latency", times)));
-  const refresh = async () => {
-    const workers = context.may("admin") ? get("workers", signal).then((all) => all.workers) : undefined;
-    const [state, joined] = await Promise.all([health(signal), workers, recent.refresh()]);
-    put(told);
-    activity.hidden = isNew && recent.newest.length === 0;
-    put(top, tiles(recent, joined));
-    put(chart, throughput(recent));
-    put(times, latency(recent));
-    put(broken, failures(recent));
-    put(list, newest(recent.newest));
-    put(node, checksOf(state));
-    // Administrators see every tenant on a page of its own.
-    if (!context.may("admin")) put(own, section("Your tenant", usage((await get("me", signal)).usage)));
+  const read = async () => {
+    const [found] = await Promise.all([get(isAdmin ? "workers" : "me", signal), recent.refresh()]);
+    // The charts move with the time, so each read differs from the last.
+    return { ...found, at: Date.now() };
   };
-  await refresh();
-  setTimeout(() => context.every(REFRESH, refresh, (problem) => put(told, problemBox(problem))), REFRESH);
+  await Promise.all([
+    context.watch(REFRESH, [top, chart, times, broken, list, own], read, (found) => {
+      activity.hidden = isNew && recent.newest.length === 0;
+      put(top, tiles(recent, found.workers));
+      put(chart, throughput(recent));
+      put(times, latency(recent));
+      put(broken, failures(recent));
+      put(list, newest(recent.newest));
+      if (!isAdmin) put(own, usage(found.usage));
+    }),
+    // Health can be read without a leader.
+    context.watch(REFRESH, [node], () => health(signal), (state) => put(node, healthChecks(state))),
+    isNew && context.watch(REFRESH, [first], () => get("plugins", signal), ({ plugins }) => put(first, starts(plugins))),
+  ]);
   return [
-    heading("Overview", h("span", { class: "live" }, "live")), told, isNew && firstProof(context), activity,
+    heading("Overview"), isNew && section("Make your first proof", first), activity,
     h("div", { class: "columns" }, section("Failures", broken), section("Health", node)),
-    own,
+    // Administrators see every tenant on a page of its own.
+    !isAdmin && section("Your tenant", own),
     section("Newest tasks", list, h("p", {}, link("All tasks", "tasks"))),
   ];
 };

@@ -1,20 +1,26 @@
 // The page of one plugin: the form that makes a proof, then description, versions, circuits and sharing.
 
-import { call, get, getPlugin, remove, replace, withQuery } from "../api.js";
+import { call, get, getPlugin, optional, Problem, remove, withQuery } from "../api.js";
+import { saveChanges } from "../changes.js";
 import { h, prose, put } from "../dom.js";
 import { bytes, short, when } from "../format.js";
 import { schemaForm } from "../schema-form.js";
-import { ask, badge, button, choice, copyable, dialog, doing, facts, field, folded, heading, link, lints, problemBox, section, submit, table, unseen } from "../ui.js";
+import { answering, ask, badge, button, choice, copyable, dialog, doing, facts, field, folded, heading, link, lints, problemBox, section, submit, table, unseen } from "../ui.js";
 import { pluginName } from "./plugins.js";
-import { trial } from "./trial.js";
+import { revocation, trial } from "./trial.js";
 
 // How many of the newest tasks are searched for circuits.
 const TASKS = 200;
+const REFRESH = 5_000;
+
+// The API lists no circuits, so the tab remembers the ids of those that it has created.
+const storedAs = (plugin) => `aureole.circuits.${plugin.digest}`;
+const created = (plugin) => sessionStorage.getItem(storedAs(plugin))?.split(" ") ?? [];
 
 const circuitsOf = async (plugin, signal) => {
   const page = await get(withQuery("tasks", { plugin: plugin.digest, limit: TASKS }), signal);
   const found = new Map();
-  if (plugin.default_circuit) found.set(plugin.default_circuit, { id: plugin.default_circuit, proofs: 0 });
+  for (const id of [plugin.default_circuit, ...created(plugin)].filter(Boolean)) found.set(id, { id, proofs: 0 });
   for (const task of page.tasks.filter((each) => each.circuit)) {
     const known = found.get(task.circuit) ?? { id: task.circuit, proofs: 0 };
     known.proofs += 1;
@@ -36,32 +42,43 @@ const register = (plugin, context) => {
   const told = h("div", {});
   const go = h("button", { type: "submit", class: "main" }, "Create this circuit");
   const whole = h("form", {}, form.element, told, h("div", { class: "buttons" }, go));
-  whole.addEventListener("submit", async (event) => {
+  whole.addEventListener("submit", (event) => {
     event.preventDefault();
     form.clear();
-    const circuit = await doing(go, told, async () => {
+    answering(go, told, async () => {
       try {
         // As text, so that no number in it loses digits.
         const text = `{"plugin":${JSON.stringify(plugin.digest)},"params":${form.text()}}`;
-        return await call("POST", "circuits?wait=0s", { text, signal: context.signal });
+        const { id } = await call("POST", "circuits?wait=0s", { text, signal: context.signal });
+        sessionStorage.setItem(storedAs(plugin), [...new Set([...created(plugin), id])].join(" "));
+        context.go(`circuits/${id}`);
       } catch (problem) {
         form.mark(problem.body?.path);
         throw problem;
       }
     });
-    if (circuit) context.go(`circuits/${circuit.id}`);
   });
   return whole;
 };
+
+const sharingValues = ({ sharing }) => ({ Sharing: [sharing.visibility, ...(sharing.with ?? [])].join(" ") });
 
 const share = (plugin, context, again) => dialog("Sharing", (close) => {
   const kind = choice([["private", "only this tenant"], ["shared", "selected tenants"], ["public", "all tenants"]], plugin.sharing?.visibility);
   const names = h("input", { type: "text", value: plugin.sharing?.with?.join(" ") ?? "", autocomplete: "off" });
   const told = h("div", {});
-  const go = submit("Save", async () => {
+  const shown = sharingValues(plugin);
+  const save = async () => {
     const visibility = kind.value;
+    if (visibility !== "shared" && names.value.trim() !== "" && names.value !== names.defaultValue)
+      throw new Problem({ code: "console.field", title: "the names would have no effect", detail: "Choose “selected tenants”, or delete the names." });
     const sharing = visibility === "shared" ? { visibility, with: names.value.split(/[\s,]+/).filter(Boolean) } : { visibility };
-    if (await doing(go, told, () => replace(`plugins/${plugin.digest}/visibility`, sharing, context.signal))) {
+    const path = `plugins/${plugin.digest}`;
+    await saveChanges({ path, target: `${path}/visibility`, shown, typed: sharingValues({ sharing }), valuesOf: sharingValues, request: () => sharing }, context.signal);
+    return true;
+  };
+  const go = submit("Save", async () => {
+    if (await doing(go, told, save)) {
       close();
       again();
     }
@@ -81,43 +98,48 @@ const acts = (plugin, context, again) => {
 
 export const show = async (context) => {
   const { signal } = context;
-  const plugin = await getPlugin(context.parts[0], signal);
   const mayProve = context.may("admin", "author", "submitter");
-  const [all, circuits, standard] = await Promise.all([get("plugins", signal), circuitsOf(plugin, signal),
-    mayProve && plugin.state === "ready" && plugin.default_circuit && get(`circuits/${plugin.default_circuit}`, signal).catch(() => undefined)]);
-  context.title(pluginName(plugin));
-  const others = all.plugins.filter((each) => each.name && each.name === plugin.name && each.digest !== plugin.digest);
-  const place = h("div", {});
-  const again = async () => {
-    try {
-      put(place, ...page(await getPlugin(plugin.digest, signal)));
-    } catch (problem) {
-      put(place, problemBox(problem));
-    }
+  const [head, prove, component, circuits, another, versions, description] = Array.from({ length: 7 }, () => h("div", {}));
+  // A name may come to mean another version, and the form belongs to this one.
+  let [reference] = context.parts;
+  const read = async () => {
+    const plugin = await getPlugin(reference, signal);
+    reference = plugin.digest;
+    const [all, known, standard] = await Promise.all([get("plugins", signal), circuitsOf(plugin, signal),
+      mayProve && plugin.state === "ready" && plugin.default_circuit && optional(get(`circuits/${plugin.default_circuit}`, signal))]);
+    const key = standard?.state === "ready" ? await get(`circuits/${standard.id}/key`, signal) : undefined;
+    const others = all.plugins.filter((each) => each.name && each.name === plugin.name && each.digest !== plugin.digest);
+    return { plugin, known, standard, others, revoked: key?.revoked };
   };
-  const page = (shown) => [
-    heading(pluginName(shown), badge(shown.state)),
-    h("p", {}, prose(shown.summary)),
-    shown.problem && problemBox({ body: shown.problem }),
-    shown.state === "ready" && mayProve && section("Make a proof", standard ? trial(standard, shown, context)
-      : [h("p", {}, "Choose the parameters of a circuit first."), register(shown, context)]),
-    section("Component", facts(["Digest", copyable("the plugin's digest", shown.digest)], ["Size", bytes(shown.bytes)], ["Proof system", shown.backend], ["Field", shown.field],
-      ["Uploaded", when(shown.registered_at)], ["Signed by", shown.signer && short(shown.signer, 24)],
-      ["Visibility", shown.sharing ? [shown.sharing.visibility, shown.sharing.with && `: ${shown.sharing.with.join(", ")}`] : "shared with you by another tenant"]),
-    acts(shown, context, again)),
-    shown.lints?.length > 0 && section("Warnings", lints(shown.lints)),
-    section("Circuits", circuitList(shown, circuits)),
-    shown.state === "ready" && standard && section("Create another circuit", register(shown, context)),
-    section("Other versions", table("The other versions", [
+  let state;
+  const { again } = await context.watch(REFRESH, [head, component, circuits, versions], read, ({ plugin, known, standard, others, revoked }) => {
+    context.title(pluginName(plugin));
+    put(head, heading(pluginName(plugin), badge(plugin.state)), h("p", {}, prose(plugin.summary)), plugin.problem && problemBox({ body: plugin.problem }),
+      revocation(revoked, "The circuit with the default parameters takes no new tasks."));
+    put(component,
+      section("Component", facts(["Digest", copyable("the plugin's digest", plugin.digest)], ["Size", bytes(plugin.bytes)], ["Proof system", plugin.backend], ["Field", plugin.field],
+        ["Uploaded", when(plugin.registered_at)], ["Signed by", plugin.signer && short(plugin.signer, 24)],
+        ["Visibility", plugin.sharing ? [plugin.sharing.visibility, plugin.sharing.with && `: ${plugin.sharing.with.join(", ")}`] : "shared with you by another tenant"]),
+      acts(plugin, context, () => again())),
+      plugin.lints?.length > 0 && section("Warnings", lints(plugin.lints)));
+    put(circuits, circuitList(plugin, known));
+    put(versions, table("The other versions", [
       ["Version", (each) => link(each.version, `plugins/${each.digest}`)],
       ["State", (each) => badge(each.state)],
       ["Uploaded", (each) => when(each.registered_at)],
-    ], others, "There are no other versions.")),
-    section("Description",
-      table("Public inputs", [["Public input", (each) => h("code", {}, each.name)], ["Meaning", (each) => prose(each.summary), "wide"]], shown.public_inputs ?? [], "No public inputs."),
-      shown.input_schema && folded("Schema of the input", shown.input_schema),
-      shown.params_schema && folded("Schema of the parameters", shown.params_schema)),
-  ];
-  put(place, ...page(plugin));
-  return place;
+    ], others, "There are no other versions."));
+    // Building the forms again would lose their values.
+    if (state === plugin.state) return;
+    state = plugin.state;
+    put(prove, state === "ready" && mayProve && section("Make a proof", standard ? trial(standard, plugin, context)
+      : [h("p", {}, "Choose the parameters of a circuit first."), register(plugin, context)]));
+    put(another, standard && section("Create another circuit", register(plugin, context)));
+    put(description,
+      table("Public inputs", [["Public input", (each) => h("code", {}, each.name)], ["Meaning", (each) => prose(each.summary), "wide"]], plugin.public_inputs ?? [], "No public inputs."),
+      plugin.input_schema && folded("Schema of the input", plugin.input_schema),
+      plugin.params_schema && folded("Schema of the parameters", plugin.params_schema));
+  });
+  return [head, prove, component,
+    section("Circuits", circuits, h("p", { class: "quiet" }, "The default circuit, those with recent tasks, and those that were created in this tab.")),
+    another, section("Other versions", versions), section("Description", description)];
 };

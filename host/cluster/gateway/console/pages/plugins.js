@@ -1,6 +1,6 @@
 // Plugins: upload by drag and drop with the inspection's progress and verdict, and every version.
 
-import { events, get, upload, withQuery } from "../api.js";
+import { events, get, optional, upload, withQuery } from "../api.js";
 import { h, prose, put } from "../dom.js";
 import { bytes, span, when } from "../format.js";
 import { badge, button, heading, link, lints, problemBox, say, section, table } from "../ui.js";
@@ -23,7 +23,7 @@ const defaults = async (plugins, signal) => {
   const names = plugins.map((plugin) => plugin.name).filter(Boolean);
   const repeated = new Set(names.filter((name, index) => names.indexOf(name) < index));
   // A name that several tenants share means none of their plugins.
-  const meant = await Promise.all([...repeated].map((name) => get(`plugins/${name}`, signal).catch(() => null)));
+  const meant = await Promise.all([...repeated].map((name) => optional(get(`plugins/${name}`, signal))));
   return meant.filter((plugin) => plugin?.state === "ready").map((plugin) => plugin.digest);
 };
 
@@ -125,16 +125,11 @@ const dropZone = (context, refresh) => {
 };
 
 export const show = async (context) => {
-  const [place, told] = [h("div", {}), h("div", {})];
-  const refresh = async () => {
+  const place = h("div", {});
+  const read = async () => {
     const { plugins } = await get("plugins", context.signal);
-    const meant = await defaults(plugins, context.signal);
-    put(told);
-    put(place, versions(plugins, meant));
+    return { plugins, meant: await defaults(plugins, context.signal) };
   };
-  await refresh();
-  const failed = (problem) => put(told, problemBox(problem));
-  setTimeout(() => context.every(REFRESH, refresh, failed), REFRESH);
-  const mayUpload = context.may("admin", "author");
-  return [heading("Plugins"), mayUpload && dropZone(context, () => refresh().catch(failed)), told, section("Versions", place)];
+  const { again } = await context.watch(REFRESH, [place], read, ({ plugins, meant }) => put(place, versions(plugins, meant)));
+  return [heading("Plugins"), context.may("admin", "author") && dropZone(context, again), section("Versions", place)];
 };

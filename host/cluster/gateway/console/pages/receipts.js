@@ -6,7 +6,7 @@ import { h, put } from "../dom.js";
 import { number, short, when } from "../format.js";
 import { checkpoint, compared, grew, isSigned, receiptChecks } from "../log.js";
 import { hex, unhex } from "../sha256.js";
-import { badge, checklist, doing, facts, field, folded, heading, link, problemBox, section, table } from "../ui.js";
+import { answering, badge, checklist, facts, field, filled, folded, heading, link, problemBox, section, table } from "../ui.js";
 
 const SEEN = "aureole.checkpoint";
 
@@ -37,17 +37,16 @@ const logSection = async (signal) => {
 
 const inclusion = (context) => {
   const id = h("input", { type: "text", required: true, autocomplete: "off", spellcheck: "false", placeholder: "tsk_…", value: context.query.get("task") ?? "" });
-  const [told, list] = [h("div", {}), h("div", {})];
+  const told = h("div", {});
   const go = h("button", { type: "submit", class: "main" }, "Check");
-  const form = h("form", {}, field("Task", id), told, h("div", { class: "buttons" }, go), list);
-  form.addEventListener("submit", async (event) => {
+  const form = h("form", {}, field("Task", id), h("div", { class: "buttons" }, go), told);
+  form.addEventListener("submit", (event) => {
     event.preventDefault();
-    const found = await doing(go, told, async () => {
-      const [receipt, key] = await Promise.all([get(`tasks/${encodeURIComponent(id.value.trim())}/receipt`, context.signal), text("log/key", context.signal)]);
-      return { receipt, checks: await receiptChecks(receipt, key) };
+    answering(go, told, async () => {
+      const [receipt, key] = await Promise.all([get(`tasks/${encodeURIComponent(filled(id))}/receipt`, context.signal), text("log/key", context.signal)]);
+      return [checklist(await receiptChecks(receipt, key)), h("h3", {}, "The leaf"),
+        facts(...Object.entries(receipt.leaf).map(([name, value]) => [name.replaceAll("_", " "), h("code", {}, String(value))])), folded("The receipt", receipt)];
     });
-    if (found) put(list, checklist(found.checks), h("h3", {}, "The leaf"),
-      facts(...Object.entries(found.receipt.leaf).map(([name, value]) => [name.replaceAll("_", " "), h("code", {}, String(value))])), folded("The receipt", found.receipt));
   });
   return form;
 };

@@ -1,6 +1,6 @@
 // The page of one task: first what it proved or why it failed, then its stages live and why it waits.
 
-import { blob, events, get, remove, text } from "../api.js";
+import { blob, events, get, optional, remove, text } from "../api.js";
 import { h, prose, put } from "../dom.js";
 import { bytes, counted, number, short, span, when, words } from "../format.js";
 import { claim, readable } from "../reading.js";
@@ -8,11 +8,12 @@ import { ask, badge, button, copyable, doing, facts, folded, heading, link, prob
 import { onChain } from "./circuit.js";
 import { failures } from "./failures.js";
 import { isRefused, STAGES } from "./overview.js";
+import { revocation } from "./trial.js";
 import { verification } from "./verification.js";
 
 const isFinal = (task) => ["done", "failed", "cancelled"].includes(task.state);
 const TICK = 250;
-const AGAIN = 1_500;
+const REFRESH = 2_000;
 // The elements of one public input that the table shows.
 const VALUES_MAX = 64;
 
@@ -49,7 +50,7 @@ const timeline = (task, clock) => {
     from += row.took;
   }
   return [table("Stages of the task", [
-    ["Stage", (row) => (live && row.stage === clock.current ? [badge("running"), " ", row.stage] : row.stage)],
+    ["Stage", (row) => (live && row.stage === clock.current ? [badge(task.state), " ", row.stage] : row.stage)],
     ["Took", (row) => span(row.took), "right"],
     [h("span", { class: "ticks" }, unseen("When: "), h("span", {}, "0"), unseen(" to "), h("span", {}, span(whole))), (row) => h("span", { class: "track" }, h("span", { class: `bar stage-${row.stage}`, from: `${(100 * row.from) / whole}%`, share: `${(100 * row.took) / whole}%` })), "bars"],
   ], rows, live ? "Not started yet." : "No times were recorded."),
@@ -60,7 +61,7 @@ const timeline = (task, clock) => {
 
 const explanation = (told) => [
   h("p", { class: "summary" }, prose(told.summary)),
-  told.wait !== "ended" && facts(["Waits for", words(told.wait)], ["Tasks ahead", told.ahead !== undefined && told.ahead !== null ? `${number(told.ahead)}${told.ahead_is_more ? " or more" : ""}` : undefined],
+  facts(["Waits for", words(told.wait)], ["Tasks ahead", told.ahead !== undefined && told.ahead !== null ? `${number(told.ahead)}${told.ahead_is_more ? " or more" : ""}` : undefined],
     ["Queued in total", number(told.queued)], ["Starts in", told.starts_in_ms !== undefined && told.starts_in_ms !== null ? span(told.starts_in_ms) : undefined],
     ["Tenant's share", `${told.tenant}: weight ${told.weight}, ${number(told.tenant_running)} running`],
     ["Expected per attempt", told.estimate && `${span(told.estimate.duration_ms)}, ${bytes(told.estimate.memory_bytes)}, ${counted(told.estimate.threads, "thread")} (${told.estimate.basis})`]),
@@ -76,8 +77,8 @@ const attempts = (task) => table("Attempts at the task", [
 
 // The task's circuit and plugin. An archived task may outlive both.
 const sourcesOf = async (task, signal) => {
-  const circuit = task.circuit ? await get(`circuits/${task.circuit}`, signal).catch(() => undefined) : undefined;
-  const plugin = circuit && await get(`plugins/${circuit.component}`, signal).catch(() => undefined);
+  const circuit = task.circuit ? await optional(get(`circuits/${task.circuit}`, signal)) : undefined;
+  const plugin = circuit && await optional(get(`plugins/${circuit.component}`, signal));
   return { circuit, plugin };
 };
 
@@ -131,8 +132,8 @@ const ethereum = (task, circuit, context) => {
   return section("On Ethereum", circuit?.contract ? onChain(circuit, context, calldata) : h("div", { class: "buttons" }, calldata));
 };
 
-const proved = (task, sources, context) => [
-  section("What was proved",
+const proved = (task, sources, context, revoked) => [
+  section(revoked ? "What the proof claimed" : "What was proved",
     task.proof.forgeable && h("div", { class: "problem" }, h("p", {}, "For trials only: this proof was made with --unsafe-setup, and anybody can forge such proofs.")),
     statement(task, sources)),
   section("Proof",
@@ -141,76 +142,70 @@ const proved = (task, sources, context) => [
     downloads(task, sources.circuit, context), verification(task, context)),
   task.proof.calldata && ethereum(task, sources.circuit, context)];
 
+// Whether the circuit's form has the input of this task.
+const isInForm = (task, draft) => draft?.sent.has(task.id) && draft.sent.get(task.id) === draft.canonical();
+
 const failureSection = (task, context) => section(isRefused(task) ? "Why it was refused" : "Why it failed", problemBox({ body: task.error }),
   task.error.failures?.length > 0 && failures(task.error.failures),
-  context.drafts.has(task.circuit) && h("p", {}, link("Back to the form", `circuits/${task.circuit}`), ", which still has your values."));
+  isInForm(task, context.drafts.get(task.circuit)) && h("p", {}, link("Back to the form", `circuits/${task.circuit}`), ", which still has your values."));
 
 const acts = (task, context) => !isFinal(task) && context.may("admin", "author", "submitter")
   && button("Cancel", () => ask("Cancel this task?", "The proof is stopped, and the input is deleted. This cannot be undone.", "Cancel the task",
     () => remove(`tasks/${task.id}`, context.signal)), "danger");
 
-// Keeps a task up to date until it ends: by its event stream, and by polling when the stream breaks.
-const follow = async (id, changed, context) => {
-  while (!context.signal.aborted) {
-    try {
-      await events(`tasks/${id}/events`, (name) => { if (name === "task") changed(); }, context.signal);
-    } catch {
-      if (context.signal.aborted) return;
-    }
-    if (await changed()) return;
-    await new Promise((resolve) => setTimeout(resolve, AGAIN));
+// Reports each change of a task at once. The page also polls, and shows the errors of a node that is away.
+const follow = async (id, changed, isOver, signal) => {
+  while (!signal.aborted && !isOver()) {
+    await events(`tasks/${id}/events`, (name) => { if (name === "task") changed(); }, signal).catch(() => {});
+    await new Promise((resolve) => setTimeout(resolve, REFRESH));
   }
 };
 
 export const show = async (context) => {
   const { signal } = context;
   const id = encodeURIComponent(context.parts[0]);
-  let task = await get(`tasks/${id}`, signal);
   const clock = new Clock();
-  const sources = await sourcesOf(task, signal);
   const [answer, head, stages, why, rest] = Array.from({ length: 5 }, () => h("div", {}));
   const [title, cancel] = [h("span", { id: "state" }), h("span", {})];
   const explained = section("Explanation", why);
-  const draw = () => {
-    explained.hidden = task.state === "done";
+  let task;
+  let sources;
+  let drawn;
+  const read = async () => {
+    const found = await get(`tasks/${id}`, signal);
+    // A circuit that is still being prepared has no public inputs and no key.
+    if (!sources || sources.circuit?.state === "preparing") sources = await sourcesOf(found, signal);
+    const told = isFinal(found) ? undefined : await get(`tasks/${id}/explain`, signal);
+    const key = found.proof && sources.circuit?.state === "ready" ? await optional(get(`circuits/${found.circuit}/key`, signal)) : undefined;
+    return { found, told, revoked: key?.revoked };
+  };
+  const watched = await context.watch(REFRESH, [title, answer, head, stages, why, rest], read, ({ found, told, revoked }) => {
+    if (task && !isFinal(task) && isFinal(found)) say(`The task is ${found.state}`);
+    task = found;
     clock.see(task);
-    put(title, badge(task.state));
+    clock.endsAt = typeof told?.ends_in_ms === "number" ? Date.now() + told.ends_in_ms : undefined;
+    explained.hidden = !told;
+    put(why, told && explanation(told));
+    put(stages, timeline(task, clock));
+    // The explanation changes with each read. Buttons that are replaced that often would lose clicks.
+    const text = JSON.stringify([task, revoked]);
+    if (text === drawn) return;
+    drawn = text;
+    put(title, badge(revoked ? "revoked" : task.state));
     put(cancel, acts(task, context));
     put(head, facts(["Id", copyable("the task's id", task.id)], ["Kind", task.kind],
       ["Plugin", task.plugin && link(task.plugin.length > 40 ? short(task.plugin) : task.plugin, `plugins/${encodeURIComponent(task.plugin)}`)],
       ["Circuit", task.circuit && copyable("the circuit's id", link(task.circuit, `circuits/${task.circuit}`))],
       ["Tenant", task.tenant], ["Priority", task.priority], ["Submitted", when(task.submitted_at)],
       ["Deadline", task.deadline && when(task.deadline)], ["Ended", task.finished_at && when(task.finished_at)]));
-    put(stages, timeline(task, clock));
-    put(answer, task.state === "failed" && task.error && failureSection(task, context), task.proof && proved(task, sources, context));
+    put(answer, revocation(revoked, "This proof is not valid."), task.state === "failed" && task.error && failureSection(task, context),
+      task.proof && proved(task, sources, context, revoked));
     put(rest, section("Attempts", attempts(task)), isFinal(task) && folded("Task as JSON", task));
-  };
-  const explain = async () => {
-    const told = await get(`tasks/${id}/explain`, signal);
-    clock.endsAt = typeof told.ends_in_ms === "number" ? Date.now() + told.ends_in_ms : undefined;
-    put(why, explanation(told));
-  };
-  let ended = false;
-  const changed = async () => {
-    if (ended) return true;
-    const found = await get(`tasks/${id}`, signal);
-    // A circuit that was still being prepared had no public inputs and no contract.
-    if (found.proof && sources.circuit?.state !== "ready") Object.assign(sources, await sourcesOf(found, signal));
-    if (ended) return true;
-    task = found;
-    ended = isFinal(task);
-    draw();
-    await explain().catch(() => {});
-    if (ended) say(`The task is ${task.state}`);
-    return ended;
-  };
-  ended = isFinal(task);
-  draw();
-  await explain().catch((problem) => put(why, problemBox(problem)));
-  if (!ended) {
-    follow(id, () => changed().catch(() => false), context);
-    context.every(TICK, () => { if (!ended) put(stages, timeline(task, clock)); });
-  }
+  });
+  follow(id, watched.again, () => isFinal(task), signal);
+  // The clock stands still while the node is silent, because the stage may have ended.
+  const ticking = setInterval(() => { if (!isFinal(task) && !watched.isOld()) put(stages, timeline(task, clock)); }, TICK);
+  signal.addEventListener("abort", () => clearInterval(ticking));
   const name = sources.plugin?.name ? `Task of ${sources.plugin.name}` : "Task";
   context.title(name);
   return [heading(name, title, cancel), answer, section("Stages", stages), explained, section("Details", head), rest];

@@ -1,6 +1,6 @@
 // The list of tasks. Its filter is part of the URL, so that it can be bookmarked.
 
-import { get, withQuery } from "../api.js";
+import { get, isFinal, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
 import { button, choice, field, heading, problemBox } from "../ui.js";
 import { newest } from "./overview.js";
@@ -51,9 +51,9 @@ const filter = (context) => {
 
 export const show = async (context) => {
   const { query, signal } = context;
-  const [list, more, told] = [h("div", {}), h("div", { class: "buttons" }), h("div", {})];
+  const [list, more] = [h("div", {}), h("div", { class: "buttons" })];
   let pages = 1;
-  const look = async () => {
+  const read = async () => {
     const tasks = [];
     let before;
     for (let page = 0; page < pages; page += 1) {
@@ -62,12 +62,17 @@ export const show = async (context) => {
       before = answer.next ?? undefined;
       if (!before) break;
     }
-    put(told);
-    put(list, newest(tasks));
-    put(more, before && button("Show more", () => { pages += 1; look().catch((problem) => put(told, problemBox(problem))); }));
+    return { tasks, hasMore: before !== undefined };
   };
-  const failed = (problem) => put(told, problemBox(problem));
-  await look().catch(failed);
-  setTimeout(() => context.every(REFRESH, async () => { if (pages === 1) await look(); }, failed), REFRESH);
-  return [heading("Tasks"), filter(context), told, list, more];
+  try {
+    const watched = await context.watch(REFRESH, [list], read, ({ tasks, hasMore }) => {
+      put(list, newest(tasks));
+      put(more, hasMore && button("Show more", () => { pages += 1; watched.again(); }));
+    });
+  } catch (problem) {
+    // A wrong filter stays in its form.
+    if (!isFinal(problem)) throw problem;
+    put(list, problemBox(problem));
+  }
+  return [heading("Tasks"), filter(context), list, more];
 };

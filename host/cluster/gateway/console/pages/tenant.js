@@ -1,9 +1,10 @@
 // The page of one tenant: usage, quotas and keys.
 
-import { get, replace } from "../api.js";
+import { get } from "../api.js";
+import { saveChanges } from "../changes.js";
 import { h, put } from "../dom.js";
 import { bytes, number } from "../format.js";
-import { badge, doing, facts, field, heading, meter, problemBox, section } from "../ui.js";
+import { answering, badge, facts, field, heading, meter, section } from "../ui.js";
 import { keySection } from "./keys.js";
 
 const REFRESH = 5_000;
@@ -23,40 +24,69 @@ export const usage = (used) => [
     ["Tasks", number(used.tasks)], ["Core-seconds so far", number(used.core_seconds)], ["Inputs so far", bytes(used.input_bytes)], ["Plugins", number(used.plugins)]),
 ];
 
-const settings = (tenant, context, changed) => {
-  const weight = h("input", { type: "number", min: 1, max: 10_000, required: true, value: tenant.weight });
-  const suspended = h("input", { type: "checkbox", checked: tenant.suspended, id: "suspended" });
-  const limits = QUOTAS.map(([name, title]) => [name, title, h("input", { type: "number", min: 0, value: tenant.quotas[name] ?? "" })]);
+const valuesOf = (tenant) => ({
+  Weight: String(tenant.weight),
+  Suspended: tenant.suspended ? "on" : "off",
+  ...Object.fromEntries(QUOTAS.map(([name, title]) => [title, String(tenant.quotas[name] ?? "")])),
+});
+
+// The API keeps a missing field, but replaces all quotas at once.
+const requestOf = (typed) => (changed, current) => {
+  const limits = QUOTAS.filter(([, title]) => changed.includes(title)).map(([name, title]) => [name, typed[title] === "" ? undefined : Number(typed[title])]);
+  return {
+    weight: changed.includes("Weight") ? Number(typed.Weight) : undefined,
+    suspended: changed.includes("Suspended") ? typed.Suspended === "on" : undefined,
+    quotas: limits.length > 0 ? { ...current.quotas, ...Object.fromEntries(limits) } : undefined,
+  };
+};
+
+const settings = (path, context, saved) => {
+  const numbers = {
+    Weight: h("input", { type: "number", min: 1, max: 10_000, required: true }),
+    ...Object.fromEntries(QUOTAS.map(([, title]) => [title, h("input", { type: "number", min: 0 })])),
+  };
+  const suspended = h("input", { type: "checkbox", id: "suspended" });
+  const values = () => ({ ...Object.fromEntries(Object.entries(numbers).map(([name, control]) => [name, control.value])), Suspended: suspended.checked ? "on" : "off" });
+  const shown = values();
   const told = h("div", {});
   const go = h("button", { type: "submit", class: "main" }, "Save");
-  const form = h("form", { class: "grid" }, field("Weight", weight, "Share of the workers when several tenants have queued tasks; the default is 100."),
-    limits.map(([, title, control]) => field(title, control, "Empty: only the cluster's limits apply.")),
-    h("div", { class: "field" }, h("label", { class: "flag", for: "suspended" }, suspended, " Suspended: its keys are refused")), told, h("div", { class: "buttons" }, go));
-  form.addEventListener("submit", async (event) => {
+  const form = h("form", {}, h("div", { class: "grid" },
+    field("Weight", numbers.Weight, "Share of the workers when several tenants have queued tasks; the default is 100."),
+    QUOTAS.map(([, title]) => field(title, numbers[title], "Empty: only the cluster's limits apply.")),
+    h("div", { class: "field" }, h("label", { class: "flag", for: "suspended" }, suspended, " Suspended: its keys are refused"))), h("div", { class: "buttons" }, go), told);
+  form.addEventListener("submit", (event) => {
     event.preventDefault();
-    const quotas = Object.fromEntries(limits.filter(([, , control]) => control.value !== "").map(([name, , control]) => [name, Number(control.value)]));
-    const found = await doing(go, told, () => replace(`admin/tenants/${encodeURIComponent(tenant.id)}`,
-      { weight: Number(weight.value), suspended: suspended.checked, quotas }, context.signal));
-    if (found) {
-      put(told, h("p", { role: "status" }, "Saved."));
-      changed(found);
-    }
+    answering(go, told, async () => {
+      const typed = values();
+      await saveChanges({ path, shown, typed, valuesOf, request: requestOf(typed) }, context.signal);
+      await saved();
+      return h("p", { role: "status" }, "Saved.");
+    });
   });
-  return form;
+  // Fields that the user has not changed follow the node.
+  const follow = (tenant) => {
+    const typed = values();
+    for (const [name, value] of Object.entries(valuesOf(tenant))) {
+      if (typed[name] !== shown[name] || value === shown[name]) continue;
+      shown[name] = value;
+      if (name === "Suspended") suspended.checked = tenant.suspended;
+      else numbers[name].value = value;
+    }
+  };
+  return { form, follow };
 };
 
 export const show = async (context) => {
   const { signal } = context;
-  const id = encodeURIComponent(context.parts[0]);
-  const tenant = await get(`admin/tenants/${id}`, signal);
-  context.title(tenant.id);
+  const path = `admin/tenants/${encodeURIComponent(context.parts[0])}`;
   const [used, state] = [h("div", {}), h("span", {})];
-  const mark = (found) => put(state, badge(found.suspended ? "suspended" : "ok"));
-  const look = async () => put(used, usage(await get(`admin/tenants/${id}/usage`, signal)));
-  const again = () => look().catch((problem) => put(used, problemBox(problem)));
-  mark(tenant);
-  await again();
-  setTimeout(() => context.every(REFRESH, again), REFRESH);
-  return [heading(tenant.id, state), section("Usage", used),
-    section("Settings", settings(tenant, context, (found) => { mark(found); again(); })), await keySection(context, tenant.id)];
+  const { form, follow } = settings(path, context, () => Promise.all([watched.again(), keys.again()]));
+  const watched = await context.watch(REFRESH, [used, state], () => Promise.all([get(path, signal), get(`${path}/usage`, signal)]), ([tenant, found]) => {
+    put(state, badge(tenant.suspended ? "suspended" : "ok"));
+    put(used, usage(found));
+    follow(tenant);
+  });
+  const keys = await keySection(context, context.parts[0]);
+  context.title(context.parts[0]);
+  return [heading(context.parts[0], state), section("Usage", used), section("Settings", form), keys.element];
 };

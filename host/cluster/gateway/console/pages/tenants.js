@@ -1,11 +1,12 @@
 // Tenants, for administrators.
 
-import { get, replace } from "../api.js";
+import { call, get, Problem } from "../api.js";
 import { h, put } from "../dom.js";
 import { bytes, number, when } from "../format.js";
-import { badge, button, dialog, doing, field, heading, link, problemBox, section, submit, table } from "../ui.js";
+import { badge, button, dialog, doing, field, filled, heading, link, submit, table } from "../ui.js";
 import { keySection } from "./keys.js";
 
+const REFRESH = 5_000;
 const NAME = "Lower-case letters, digits and dashes, at most 63.";
 
 const list = (tenants) => table("Tenants", [
@@ -19,11 +20,17 @@ const list = (tenants) => table("Tenants", [
   ["Created", (tenant) => (tenant.created_at ? when(tenant.created_at) : "with the cluster")],
 ], tenants);
 
+const create = (name, signal) => call("PUT", `admin/tenants/${encodeURIComponent(name)}`, { text: "{}", headers: { "if-none-match": "*" }, signal })
+  .catch((problem) => {
+    if (problem.status !== 412) throw problem;
+    throw new Problem({ code: "console.conflict", title: `the tenant ${name} exists already`, detail: "Choose another name, or open that tenant from the list." });
+  });
+
 const make = (context) => dialog("New tenant", (close) => {
   const name = h("input", { type: "text", required: true, autocomplete: "off", spellcheck: "false" });
   const told = h("div", {});
   const go = submit("Create", async () => {
-    const tenant = await doing(go, told, () => replace(`admin/tenants/${encodeURIComponent(name.value.trim())}`, {}, context.signal));
+    const tenant = await doing(go, told, () => create(filled(name), context.signal));
     if (!tenant) return;
     close();
     context.go(`tenants/${encodeURIComponent(tenant.id)}`);
@@ -33,9 +40,8 @@ const make = (context) => dialog("New tenant", (close) => {
 
 export const show = async (context) => {
   const place = h("div", {});
-  const found = await get("admin/tenants", context.signal);
-  put(place, list(found.tenants));
-  const keys = await keySection(context).catch((problem) => section("Keys", problemBox(problem)));
+  const [keys] = await Promise.all([keySection(context),
+    context.watch(REFRESH, [place], () => get("admin/tenants", context.signal), (found) => put(place, list(found.tenants)))]);
   return [heading("Tenants", button("New tenant", () => make(context), "main")), place,
-    h("p", { class: "quiet" }, "The columns after the weight are limits. – means that only the cluster's limits apply."), keys];
+    h("p", { class: "quiet" }, "The columns after the weight are limits. – means that only the cluster's limits apply."), keys.element];
 };

@@ -1,11 +1,13 @@
 // The form for checking and proving an input, either built from the input's JSON Schema or as JSON text, and the
 // same request as a program.
 
-import { call, get, NODE, Problem } from "../api.js";
+import { call, create, get, NODE, Problem } from "../api.js";
 import { fresh, h, put } from "../dom.js";
 import { inputDraft } from "../draft.js";
-import { snippets } from "../snippets.js";
-import { button, choice, copy, doing, field, problemBox } from "../ui.js";
+import { when } from "../format.js";
+import { hex } from "../sha256.js";
+import { indented, snippets } from "../snippets.js";
+import { answering, button, choice, copy, field } from "../ui.js";
 import { failures } from "./failures.js";
 
 const PRIORITIES = ["9", "8", "7", "6", "5", "4", "3", "2", "1", "0"];
@@ -13,18 +15,43 @@ const PRIORITIES = ["9", "8", "7", "6", "5", "4", "3", "2", "1", "0"];
 const ACCEPT_WAIT = 3_000;
 
 // Shows the result of a check.
-const report = (found) => found.satisfied
-  ? h("p", { class: "verdict good", role: "status" }, "The input satisfies the circuit: a proof can be made.")
+const report = (found, revoked) => found.satisfied
+  ? h("p", { class: `verdict ${revoked ? "bad" : "good"}`, role: "status" },
+    revoked ? "No proof can be made, because the circuit's key is revoked. The input itself is right." : "The input satisfies the circuit: a proof can be made.")
   : [h("p", { class: "verdict bad", role: "status" }, "The input does not satisfy the circuit."),
     found.code && h("p", {}, h("code", {}, found.code)), failures(found.failures ?? []),
     found.more > 0 && h("p", { class: "quiet" }, `And ${found.more} more.`)];
+
+// The notice for everything under a revoked verifying key.
+export const revocation = (revoked, consequence) => revoked && h("div", { class: "problem", role: "alert" },
+  h("p", {}, h("strong", {}, "The verifying key was revoked ", when(revoked.at), ". ", consequence)), h("p", {}, "Reason: ", revoked.reason));
 
 // Only names link a field to a public input. No field is called private: a circuit may publish it under another name.
 const privacy = (revealed) => (name) => revealed.includes(name) ? "public" : undefined;
 
 // The fields with their values. They outlive the page, in memory only, so a refusal loses nothing.
-const draftOf = (circuit, plugin) =>
-  inputDraft(plugin?.input_schema, circuit.id === plugin?.default_circuit, privacy((circuit.public_inputs ?? []).map((each) => each.name)));
+// `sent` has the input of each task that the form has made.
+const draftOf = (circuit, plugin) => ({
+  ...inputDraft(plugin?.input_schema, circuit.id === plugin?.default_circuit, privacy((circuit.public_inputs ?? []).map((each) => each.name))),
+  sent: new Map(),
+});
+
+// The link to `/prove`. With typed values it opens a new tab, which asks this one for them: the address and the
+// browser's storage would both outlast the input.
+const inBrowser = (circuit, draft, signal) => {
+  const channel = new BroadcastChannel(hex(crypto.getRandomValues(new Uint8Array(16))));
+  channel.onmessage = () => channel.postMessage(draft.written());
+  signal.addEventListener("abort", () => channel.close());
+  // As the opener, this tab passes on its login.
+  const element = h("a", { rel: "opener" }, "Keep it in this browser instead");
+  const draw = () => {
+    element.href = `prove#/?circuit=${circuit.id}${draft.isTyped() ? `&tab=${channel.name}` : ""}`;
+    element.target = draft.isTyped() ? "_blank" : "";
+  };
+  draw();
+  draft.element.addEventListener("input", draw, { signal });
+  return element;
+};
 
 // The request as a program. It follows the form.
 const programs = (target, draft) => {
@@ -58,44 +85,52 @@ const accepted = async (submitted, signal) => {
 };
 
 export const trial = (circuit, plugin, context) => {
-  if (plugin && plugin.state !== "ready")
-    return problemBox({ body: { title: `the plugin is ${plugin.state}`, code: "", detail: "It accepts no new tasks." } });
+  const { signal } = context;
   const draft = context.drafts.get(circuit.id) ?? draftOf(circuit, plugin);
   context.drafts.set(circuit.id, draft);
-  const [told, answer] = [h("div", {}), h("div", {})];
+  const told = h("div", {});
   const reveal = h("input", { type: "checkbox", id: fresh("reveal") });
   const priority = choice(PRIORITIES.map((value) => [value, value === "5" ? "5, default" : value]), "5");
-  const ask = async (control, path, more, then = (found) => found) => doing(control, told, async () => {
+  // `act` gets the request's text and its input.
+  const send = (control, more, act) => answering(control, told, async () => {
     draft.clear();
-    put(answer);
     try {
-      const text = `${JSON.stringify(more).slice(0, -1)},"input":${draft.text()}}`;
-      return await then(await call("POST", path, { text, signal: context.signal }), context.signal);
+      const input = draft.text();
+      return await act(`${JSON.stringify(more).slice(0, -1)},"input":${input}}`, input);
     } catch (problem) {
-      const { task, path: place } = problem.body ?? {};
-      // The task has already failed, and its page says why. An error with a path is shown in the form
-      // instead.
-      if (task && !place) return { id: task };
-      draft.mark(place);
+      draft.mark(problem.body?.path);
       throw problem;
     }
   });
-  const check = button("Check", async () => {
-    const found = await ask(check, `circuits/${circuit.id}/check`, { reveal: reveal.checked });
-    if (found) put(answer, report(found));
-  });
+  const check = button("Check", () => send(check, { reveal: reveal.checked }, async (text) => {
+    const [found, key] = await Promise.all([call("POST", `circuits/${circuit.id}/check`, { text, signal }), get(`circuits/${circuit.id}/key`, signal)]);
+    return report(found, key.revoked);
+  }));
+  const submit = async (text, input) => {
+    let id;
+    try {
+      ({ id } = await accepted(await create("tasks", text, { intent: indented(text), signal }), signal));
+      draft.proved(input);
+    } catch (problem) {
+      id = problem.body?.task;
+      // The task has already failed, and its page says why. An error with a path is shown in the form instead.
+      if (!id || problem.body.path) throw problem;
+    } finally {
+      if (id) draft.sent.set(id, indented(input));
+    }
+    if (!signal.aborted) context.go(`tasks/${id}`);
+  };
   const prove = h("button", { type: "submit", class: "main" }, "Prove");
   const revealed = (circuit.public_inputs ?? []).map((each) => each.name).join(", ");
   const whole = h("form", { class: "trial", "aria-label": "Try the circuit" }, draft.element,
     h("p", { class: "hint" }, revealed ? `The proof reveals: ${revealed}.` : "The proof has no public inputs.", " The node sees the whole input. ",
-      !circuit.inputs && h("a", { href: `prove#/?circuit=${circuit.id}` }, "Keep it in this browser instead")),
+      !circuit.inputs && inBrowser(circuit, draft, signal)),
     h("details", {}, h("summary", {}, "Options"), field("Priority", priority),
       h("div", { class: "field" }, h("label", { class: "flag", for: reveal.id }, reveal, " Show cell values when a check fails; they can reveal the input"))),
-    told, h("div", { class: "buttons" }, prove, check), answer);
+    h("div", { class: "buttons" }, prove, check), told);
   whole.addEventListener("submit", async (event) => {
     event.preventDefault();
-    const task = await ask(prove, "tasks", { circuit: circuit.id, priority: Number(priority.value) }, accepted);
-    if (task && !context.signal.aborted) context.go(`tasks/${task.id}`);
+    if (await draft.mayProve()) send(prove, { circuit: circuit.id, priority: Number(priority.value) }, submit);
   });
   const request = programs(circuit.id === plugin?.default_circuit ? { plugin: `${plugin.name}@${plugin.version}` } : { circuit: circuit.id }, draft);
   for (const name of ["input", "change", "click"]) whole.addEventListener(name, request.draw);

@@ -1,9 +1,9 @@
 // The tenant's webhooks and their deliveries.
 
-import { get, post, remove, withQuery } from "../api.js";
+import { create, get, post, Problem, remove } from "../api.js";
 import { h, put } from "../dom.js";
 import { number, short, span, when } from "../format.js";
-import { ask, badge, button, copyable, dialog, doing, facts, field, heading, link, problemBox, section, submit, table, unseen } from "../ui.js";
+import { ask, badge, button, dialog, doing, facts, field, filled, heading, link, secretDialog, section, submit, table, unseen } from "../ui.js";
 
 const REFRESH = 5_000;
 const EVENTS = [["task.done", "a proof was made"], ["task.failed", "a task failed"], ["task.cancelled", "a task was stopped"]];
@@ -17,12 +17,12 @@ const fault = (code, status) => (code === "status" ? `the receiver answered with
 
 const mayChange = (context) => context.may("admin", "author", "submitter");
 
-// Shows the new secret. The API never returns it again.
-const shown = (made) => dialog("The webhook's new secret", (close) => [
+const shown = (made) => secretDialog("The webhook's new secret", "the secret", made.secret,
   h("p", {}, "The receiver needs this secret to check signatures (Standard Webhooks). It is shown only now."),
-  made.previous_secret_until && h("p", {}, "Until ", when(made.previous_secret_until), ", events are also signed with the previous secret."),
-  h("p", {}, copyable("the secret", made.secret, "secret")),
-  h("div", { class: "buttons" }, button("I have saved it", close, "main"))]);
+  made.previous_secret_until && h("p", {}, "Events are also signed with the previous secret, which ends ", when(made.previous_secret_until), "."));
+
+// No document says whether webhooks are on. A test of a webhook that does not exist does, and sends nothing.
+const areOff = (signal) => post(`webhooks/whk_${"0".repeat(32)}/test`, undefined, signal).then(() => false, (problem) => problem.code === "webhook.off");
 
 const make = (context, again) => dialog("New webhook", (close) => {
   const url = h("input", { type: "url", required: true, maxlength: 1024, placeholder: "address of your server", autocomplete: "off" });
@@ -30,8 +30,8 @@ const make = (context, again) => dialog("New webhook", (close) => {
   const inputs = h("input", { type: "checkbox", id: "event-inputs" });
   const told = h("div", {});
   const go = submit("Create", async () => {
-    const asked = { url: url.value.trim(), public_inputs: inputs.checked, events: events.filter(([, box]) => box.checked).map(([name]) => name) };
-    const made = await doing(go, told, () => post("webhooks", asked, context.signal));
+    const asked = () => ({ url: filled(url), public_inputs: inputs.checked, events: events.filter(([, box]) => box.checked).map(([name]) => name) });
+    const made = await doing(go, told, () => create("webhooks", JSON.stringify(asked())));
     if (!made) return;
     close();
     again();
@@ -43,27 +43,23 @@ const make = (context, again) => dialog("New webhook", (close) => {
     told, h("div", { class: "buttons" }, go, button("Cancel", close))];
 });
 
-const list = (webhooks) => table("Webhooks", [
+const list = (webhooks, mayCreate) => table("Webhooks", [
   ["Webhook", (each) => link(h("code", {}, each.id), `webhooks/${each.id}`)],
   ["URL", (each) => [each.url, each.disabled_at && h("span", { class: "quiet" }, " disabled")], "wide"],
   ["Events", (each) => each.events.join(", ")],
   ["Waiting", (each) => number(each.pending), "right"],
   ["Missed", (each) => number(each.missed), "right"],
   ["Created", (each) => when(each.created_at)],
-], webhooks, "No webhooks. Create one to get an event when a task ends.");
+], webhooks, `No webhooks.${mayCreate ? " Create one to get an event when a task ends." : ""}`);
 
 export const show = async (context) => {
-  const [place, told] = [h("div", {}), h("div", {})];
-  const refresh = async () => {
-    put(place, list((await get("webhooks", context.signal)).webhooks));
-    put(told);
-  };
-  const failed = (problem) => put(told, problemBox(problem));
-  const again = () => refresh().catch(failed);
-  await refresh();
-  setTimeout(() => context.every(REFRESH, refresh, failed), REFRESH);
-  return [heading("Webhooks"), told, place,
-    mayChange(context) && h("div", { class: "buttons" }, button("New webhook", () => make(context, again), "main"))];
+  const place = h("div", {});
+  const isOff = mayChange(context) && await areOff(context.signal);
+  const mayCreate = mayChange(context) && !isOff;
+  const { again } = await context.watch(REFRESH, [place], () => get("webhooks", context.signal), ({ webhooks }) => put(place, list(webhooks, mayCreate)));
+  return [heading("Webhooks"),
+    isOff && h("p", { class: "notice" }, "Webhooks are off in this cluster. Its operator turns them on with ", h("code", {}, "webhooks.enabled"), "."),
+    place, mayCreate && h("div", { class: "buttons" }, button("New webhook", () => make(context, again), "main"))];
 };
 
 const deliveryList = (id, deliveries, context, again, told) => table("Deliveries", [
@@ -88,27 +84,33 @@ export const one = async (context) => {
   const { signal } = context;
   const id = encodeURIComponent(context.parts[0]);
   const [head, log, told, answer] = Array.from({ length: 4 }, () => h("div", {}));
-  const refresh = async () => {
-    const [webhook, { deliveries, more }] = await Promise.all([get(`webhooks/${id}`, signal), get(withQuery(`webhooks/${id}/deliveries`, {}), signal)]);
+  let previousUntil;
+  const read = () => Promise.all([get(`webhooks/${id}`, signal), get(`webhooks/${id}/deliveries`, signal)]);
+  const { again } = await context.watch(REFRESH, [head, log], read, ([webhook, { deliveries, more }]) => {
+    previousUntil = webhook.previous_secret_until;
     put(head, facts(["URL", webhook.url], ["Events", webhook.events.join(", ")], ["Public inputs", webhook.public_inputs ? "in each event" : "not sent"],
       ["Created", when(webhook.created_at)], ["Waiting", number(webhook.pending)],
       ["Disabled", webhook.disabled_at && ["since ", when(webhook.disabled_at), ": the receiver answered 410 Gone. A delivered test event enables the webhook again."]],
       ["Missed", webhook.missed > 0 ? `${number(webhook.missed)}, because too many events were waiting` : "none"]));
-    put(log, deliveryList(id, deliveries, context, again, told), more && h("p", { class: "quiet" }, "More events are waiting."));
-  };
-  const failed = (problem) => put(told, problemBox(problem));
-  const again = () => refresh().catch(failed);
-  await refresh();
-  setTimeout(() => context.every(REFRESH, refresh, failed), REFRESH);
+    put(log, deliveryList(id, deliveries, context, () => again(), told), more && h("p", { class: "quiet" }, "More events are waiting."));
+  });
   const test = button("Send a test event", async () => {
     put(answer);
     const found = await doing(test, told, () => post(`webhooks/${id}/test`, undefined, signal));
     if (found) put(answer, answerOf(found));
     if (found?.delivered) await again();
   });
-  const rotate = button("New secret", async () => {
-    const made = await doing(rotate, told, () => post(`webhooks/${id}/secret`, undefined, signal));
-    if (made) shown(made);
+  const rotate = button("New secret", () => {
+    let known = previousUntil;
+    ask("Replace this webhook's secret?", "The current secret ends after a day, and an earlier one at once. The receiver needs the new secret by then.", "Replace the secret", async () => {
+      // A blind retry after a lost answer would end the secret that the receiver has.
+      const before = known;
+      known = (await get(`webhooks/${id}`, signal)).previous_secret_until;
+      if (known && known !== before)
+        throw new Problem({ code: "console.conflict", title: "the secret has just been replaced", detail: "If you replace it again, the receiver's secret ends at once." });
+      shown(await post(`webhooks/${id}/secret`));
+      again();
+    });
   });
   const end = button("Delete", () => ask("Delete this webhook?", "It sends no more events, and waiting ones are dropped.", "Delete",
     async () => { await remove(`webhooks/${id}`, signal); context.go("webhooks"); }), "danger");

@@ -1,13 +1,25 @@
 // The cluster: this node's health checks and, for administrators, the coordinators and workers.
 
 import { get, health, remove } from "../api.js";
-import { h, prose, put } from "../dom.js";
+import { h, put } from "../dom.js";
 import { number, when } from "../format.js";
-import { ask, badge, button, facts, heading, problemBox, section, table } from "../ui.js";
+import { ask, badge, button, facts, heading, healthChecks, section, table } from "../ui.js";
 
 const REFRESH = 3_000;
 
+// The node lists only connected and quarantined workers, so the page remembers the others that it has seen.
+const GONE_KEPT = 3_600_000;
+const seen = new Map();
+
+const withGone = (workers) => {
+  for (const worker of workers) seen.set(worker.name, Date.now());
+  for (const [name, at] of seen) if (Date.now() - at > GONE_KEPT) seen.delete(name);
+  const gone = [...seen].filter(([name]) => !workers.some((worker) => worker.name === name));
+  return [...workers, ...gone.map(([name, at]) => ({ name, seen_at: new Date(at).toISOString() }))];
+};
+
 const state = (worker) => {
+  if (worker.seen_at) return "gone";
   if (worker.quarantined_at) return "quarantined";
   if (worker.set_aside) return "set aside";
   if (!worker.joined) return "away";
@@ -16,22 +28,23 @@ const state = (worker) => {
 
 const place = (member) => {
   if (member.leader) return "leader";
+  // The leader knows the lag of every member that answers.
+  if (typeof member.lag !== "number") return "not answering";
   return member.voter ? "voter" : "learner";
 };
 
 const coordinators = (cluster) => [
-  facts(["Cluster", cluster.name], ["Term", number(cluster.term)], ["Log entries applied", number(cluster.applied)]),
-  cluster.members.length > 0 && cluster.leader === undefined && h("p", { class: "verdict bad", role: "alert" }, "No leader: the cluster accepts no changes until one is elected."),
+  facts(["Cluster", cluster.name], ["Term", number(cluster.term)], ["Last applied entry", number(cluster.applied)]),
   table("Coordinators", [
     ["Member", (member) => h("code", {}, member.id)],
     ["Role", (member) => badge(place(member))],
-    ["Entries behind", (member) => (member.leader ? "–" : member.lag === undefined || member.lag === null ? "unknown" : number(member.lag)), "right"],
+    ["Entries behind", (member) => (member.leader ? "–" : typeof member.lag === "number" ? number(member.lag) : "unknown"), "right"],
   ], cluster.members, "This cluster has one coordinator."),
 ];
 
 const workerList = (workers, context, again) => table("All workers", [
   ["Name", (worker) => h("code", {}, worker.name)],
-  ["State", (worker) => badge(state(worker))],
+  ["State", (worker) => [badge(state(worker)), worker.seen_at && [" last seen ", when(worker.seen_at)]]],
   ["Backends", (worker) => worker.backends?.join(", ") ?? "–"],
   ["Largest k", (worker) => number(worker.k_max), "right"],
   ["Slots", (worker) => number(worker.slots), "right"],
@@ -46,27 +59,23 @@ const workerList = (workers, context, again) => table("All workers", [
 
 export const show = async (context) => {
   const { signal } = context;
-  const [node, checks, group, workers, told] = Array.from({ length: 5 }, () => h("div", {}));
-  const refresh = async () => {
-    const found = await health(signal);
-    put(node, facts(["State", badge(found.ready ? "ready" : "missing")], ["Node", found.node ? h("code", {}, found.node) : "a gateway"], ["Version", found.version]));
-    put(checks, table("What it depends on", [
-      ["Check", (check) => check.name],
-      ["State", (check) => badge(check.ok ? "ok" : "missing")],
-      ["Details", (check) => prose(check.detail), "wide"],
-    ], found.checks));
-    if (context.may("admin")) {
+  const [node, group, workers] = Array.from({ length: 3 }, () => h("div", {}));
+  await context.watch(REFRESH, [node], () => health(signal), (found) => put(node,
+    found.checks.some((check) => check.name === "ledger" && !check.ok)
+      && h("p", { class: "verdict bad", role: "alert" }, "No leader: this node cannot read or change the cluster until it reaches one."),
+    facts(["State", badge(found.ready ? "ready" : "not ready")], ["Node", found.node ? h("code", {}, found.node) : "a gateway"], ["Version", found.version]),
+    healthChecks(found)));
+  if (context.may("admin")) {
+    const read = async () => {
       const overview = await get("admin/overview", signal);
-      put(group, coordinators(overview.cluster));
-      put(workers, workerList(overview.workers, context, again));
-    }
-    put(told);
-  };
-  const failed = (problem) => put(told, problemBox(problem));
-  const again = () => refresh().catch(failed);
-  await refresh();
-  setTimeout(() => context.every(REFRESH, refresh, failed), REFRESH);
-  return [heading("Cluster", h("span", { class: "live" }, "live")), told, section("This node", node, checks),
+      return { cluster: overview.cluster, workers: withGone(overview.workers) };
+    };
+    const watched = await context.watch(REFRESH, [group, workers], read, (found) => {
+      put(group, coordinators(found.cluster));
+      put(workers, workerList(found.workers, context, () => watched.again()));
+    });
+  }
+  return [heading("Cluster"), section("This node", node),
     context.may("admin") ? [section("Coordinators", group), section("Workers", workers)] : h("p", { class: "quiet" }, "Only administrators see coordinators and workers."),
     h("p", { class: "quiet" }, "To manage coordinators, use ", h("code", {}, "aureole cluster"), ".")];
 };

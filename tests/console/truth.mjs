@@ -1,0 +1,380 @@
+// The console shows no old facts as live, and loses no typed input: node truth.mjs STORY [PROCESSES]. The environment
+// names the node, its key and the browser. PROCESSES is JSON with the coordinators by id, and the workers.
+// @ts-check
+
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+
+import { Browser, NARROW, PATIENCE } from "./browser.mjs";
+
+const [story, processes] = process.argv.slice(2);
+const { AUREOLE_URL: url, AUREOLE_KEY: key = "", AUREOLE_BROWSER: executable, AUREOLE_BROWSER_TOOLS: tools } = process.env;
+const browser = await Browser.start({ tools, executable, pictures: fileURLToPath(new URL("../../target/console", import.meta.url)) });
+// The tab that the story is looking at.
+let page = Reflect.get(browser, "page");
+const context = page.context();
+context.setDefaultTimeout(PATIENCE);
+
+/** @typedef {typeof page} Page */
+/** @typedef {{ fetch(): Promise<unknown>, abort(): Promise<void>, continue(): Promise<void>, request(): { method(): string } }} Route */
+
+const request = (/** @type {string} */ method, /** @type {string} */ path, /** @type {object | undefined} */ body = undefined, bearer = key, node = url) =>
+  fetch(`${node}/api/v1/${path}`, { method, headers: { authorization: `Bearer ${bearer}`, "content-type": "application/json" }, body: JSON.stringify(body) });
+const api = async (/** @type {Parameters<typeof request>} */ ...asked) => {
+  const answer = await request(...asked);
+  assert.ok(answer.ok, `${asked[0]} ${asked[1]}: ${answer.status}`);
+  return answer.json();
+};
+
+const lookAt = (/** @type {Page} */ tab) => {
+  page = tab;
+  Reflect.set(browser, "page", tab);
+};
+const press = (/** @type {string} */ name) => page.getByRole("button", { name, exact: true }).last().click();
+const field = (/** @type {string} */ name) => page.getByLabel(name, { exact: true }).last();
+const values = (/** @type {string[]} */ ...names) => Promise.all(names.map((name) => field(name).inputValue()));
+const type = async (/** @type {Record<string, string>} */ typed) => { for (const [name, value] of Object.entries(typed)) await field(name).fill(value); };
+const sees = (/** @type {string | RegExp} */ text) => page.getByText(text).first().waitFor();
+const lacks = async (/** @type {string | RegExp} */ text) => assert.equal(await page.locator("main").getByText(text).filter({ visible: true }).count(), 0, `the page shows ${text}`);
+const age = (/** @type {RegExp} */ hasText) => page.locator("#age", { hasText }).waitFor();
+const row = (/** @type {string | RegExp} */ hasText) => page.getByRole("row").filter({ hasText });
+
+const logIn = async (/** @type {string} */ hash, node = url, bearer = key) => {
+  await page.goto(`${node}/console${hash}`);
+  await field("Key").fill(bearer);
+  await press("Log in");
+  await page.locator("#age").waitFor();
+};
+
+const looksRight = async (/** @type {string} */ name) => {
+  const wide = page.viewportSize();
+  await page.setViewportSize(NARROW);
+  await browser.fits(name);
+  await page.setViewportSize(wide);
+  await browser.isOpenToAll(name);
+  await browser.picture(name);
+};
+
+/** The next POST to this path reaches the node, and its answer is lost. */
+const loseAnswer = async (/** @type {RegExp} */ path) => {
+  let isLost = false;
+  await page.route(path, async (/** @type {Route} */ route) => {
+    if (isLost || route.request().method() !== "POST") return route.continue();
+    isLost = true;
+    await route.fetch();
+    return route.abort();
+  });
+};
+
+/** Nothing that is in the colour of good health is left, once the page has marked its facts as old. */
+const nothingIsGreen = () => page.waitForFunction(() => {
+  const probe = document.body.appendChild(document.createElement("span"));
+  probe.className = "live";
+  const green = getComputedStyle(probe).color;
+  probe.remove();
+  return [...document.querySelectorAll("main *")].every((each) => getComputedStyle(each).color !== green);
+});
+
+/** @type {Record<string, () => Promise<void>>} */
+const STORIES = {
+  async cluster() {
+    /** @type {{ coordinators: Record<string, { url: string, pid: number }>, workers: number[] }} */
+    const { coordinators, workers } = JSON.parse(processes);
+    const open = async (/** @type {string} */ id, /** @type {string} */ hash) => {
+      lookAt(await context.newPage());
+      await logIn(hash, coordinators[id].url);
+      await age(/^live/);
+      return page;
+    };
+    const leaderSeenBy = async (/** @type {string} */ id) => String((await api("GET", "admin/overview", undefined, key, coordinators[id].url)).cluster.leader);
+    const member = (/** @type {string} */ id) => page.getByRole("table", { name: "Coordinators" }).getByRole("row", { name: new RegExp(`^${id} `) });
+    /** @type {Record<string, Page>} */
+    const tabs = {};
+    for (const id of Object.keys(coordinators)) {
+      tabs[id] = await open(id, "#/workers");
+      await sees("3 of 3 members answer");
+    }
+
+    for (const pid of workers) process.kill(pid, "SIGKILL");
+    await row(/gone last seen/).waitFor();
+    const { id: task } = await api("POST", "tasks", { plugin: "range", input: { value: 30, lo: 1, hi: 100, blinding: "7" } });
+    const first = await leaderSeenBy("1");
+    const [overview, queued] = [await open(first, "#/"), await open(first, `#/tasks/${task}`)];
+    await page.getByRole("table", { name: "Stages of the task" }).locator(".badge", { hasText: "queued" }).waitFor();
+
+    process.kill(coordinators[first].pid, "SIGKILL");
+    for (const [name, tab] of Object.entries({ overview, queued, cluster: tabs[first] })) {
+      lookAt(tab);
+      await age(/^out of date, read \d+ s ago/);
+      await sees("the node did not answer");
+      await nothingIsGreen();
+      await looksRight(`dead-${name}`);
+      await tab.close();
+    }
+
+    const survivors = Object.keys(coordinators).filter((id) => id !== first);
+    for (const id of survivors) {
+      lookAt(tabs[id]);
+      await member(first).filter({ hasText: /not answering.*unknown/ }).waitFor();
+      await sees("2 of 3 members answer");
+      await age(/^live/);
+    }
+    await looksRight("one-dead");
+
+    // A stopped process accepts connections and never answers. A selection must not hide that.
+    const second = await leaderSeenBy(survivors[0]);
+    const last = String(survivors.find((id) => id !== second));
+    lookAt(tabs[last]);
+    await member(second).getByText("leader").dblclick();
+    process.kill(coordinators[second].pid, "SIGSTOP");
+    await sees("No leader");
+    await sees("not ready");
+    await lacks("members answer");
+    await page.locator("[data-old]").getByRole("table", { name: "Coordinators" }).waitFor();
+    await age(/^(out of date|paused)/);
+    await looksRight("no-leader");
+    await page.reload();
+    await page.getByRole("navigation").getByRole("link", { name: "Cluster" }).waitFor();
+    await page.getByRole("table", { name: "What the node depends on" }).getByText("failing").first().waitFor();
+    await looksRight("no-leader-reloaded");
+    lookAt(tabs[second]);
+    await nothingIsGreen();
+    await sees("No answer came within");
+
+    process.kill(coordinators[second].pid, "SIGCONT");
+    for (const id of survivors) {
+      lookAt(tabs[id]);
+      await member(first).getByText("not answering").waitFor();
+      await age(/^live/);
+    }
+  },
+
+  async administration() {
+    await logIn("#/tenants");
+    await row("(yours)").getByText("The first key").waitFor();
+    await api("PUT", "admin/tenants/acme", { quotas: {} });
+    await press("New tenant");
+    await press("Create");
+    await sees("the field Name is empty");
+    await type({ Name: "acme" });
+    await press("Create");
+    await sees("the tenant acme exists already");
+    await browser.goto("#/tenants/acme", "acme");
+    assert.equal(await page.getByRole("dialog").count(), 0, "a dialog outlived its page");
+
+    await loseAnswer(/admin\/keys$/);
+    await press("New key");
+    await field("Expires").selectOption("30");
+    await press("Create");
+    await sees("the node did not answer");
+    await press("Create");
+    const secret = await page.locator("code.secret").textContent();
+    for (const _ of [1, 2, 3]) await page.keyboard.press("Escape");
+    await press("I have saved it");
+    assert.equal((await api("GET", "admin/keys?tenant=acme")).keys.length, 1);
+    await api("GET", "me", undefined, secret);
+
+    await type({ Weight: "7", "Unfinished tasks": "50" });
+    await api("PUT", "admin/tenants/acme", { suspended: true, quotas: { core_seconds: 900 } });
+    await press("Save");
+    await sees("Saved.");
+    const { weight, suspended, quotas } = await api("GET", "admin/tenants/acme");
+    assert.deepEqual([weight, suspended, quotas.live_tasks, quotas.core_seconds], [7, true, 50, 900]);
+    assert.equal((await request("GET", "me", undefined, secret)).status, 401);
+    await page.locator(".heading").getByText("suspended").waitFor();
+    await row("tenant suspended").waitFor();
+    await type({ Weight: "8" });
+    await lacks("Saved.");
+    await api("PUT", "admin/tenants/acme", { weight: 9 });
+    await press("Save");
+    await sees("Weight is now 9.");
+    assert.equal((await api("GET", "admin/tenants/acme")).weight, 9);
+    await looksRight("conflict");
+    await press("Save");
+    await sees("Saved.");
+    assert.equal((await api("GET", "admin/tenants/acme")).weight, 8);
+
+    await page.getByRole("button", { name: /^Revoke aur_/ }).click();
+    await press("Revoke");
+    await row("revoked").waitFor();
+    await lacks("in 30 d");
+    await browser.goto("#/audit", "Audit trail");
+    assert.deepEqual(await page.getByRole("cell", { name: /^Tenant / }).allTextContents(),
+      ["Tenant changed", "Tenant changed", "Tenant changed", "Tenant suspended", "Tenant created"]);
+    await browser.goto("#/webhooks", "Webhooks");
+    await sees("Webhooks are off");
+    await lacks(/Create one|New webhook/);
+
+    await browser.goto("#/plugins/range", /^range@/);
+    await press("Share");
+    await type({ Tenants: "acme" });
+    await press("Save");
+    await sees("the names would have no effect");
+    await field("Share with").selectOption("shared");
+    await api("PUT", "plugins/range/visibility", { visibility: "public" });
+    await press("Save");
+    await sees("Sharing is now public.");
+    await press("Cancel");
+
+    const own = await api("POST", "admin/keys", { tenant: "default", role: "admin" });
+    await press("Log out");
+    await page.getByRole("heading", { name: "Log in" }).waitFor();
+    await logIn("#/tenants", url, own.secret);
+    await press(`Revoke ${own.key.id}`);
+    await sees("You are logged in with it");
+  },
+
+  async input() {
+    const FIELDS = ["value", "lo", "hi", "blinding"];
+    const json = async () => JSON.parse(await field("Input as JSON").inputValue());
+    await logIn("#/plugins/range");
+    await press("Write JSON");
+    const example = await json();
+    assert.deepEqual([example.value, example.lo, example.hi], [42, 18, 99]);
+    await field("Input as JSON").press("Control+Home");
+    await page.keyboard.type(" ");
+    assert.match((await json()).blinding, /^0x[0-9a-f]{64}$/, "the public blinding stayed");
+
+    await type({ "Input as JSON": '{"value": 50, "lo": 40, "hi": 60, "blinding": "0x1234", "note": "mine"}' });
+    await press("Use the form");
+    await press("Go back");
+    assert.equal((await json()).note, "mine");
+    await type({ "Input as JSON": '{"value": 50, "lo": 40, "hi": 18446744073709551615, "blinding": "0x1234"}' });
+    await press("Use the form");
+    const typed = ["50", "40", "18446744073709551615", "0x1234"];
+    assert.deepEqual(await values(...FIELDS), typed);
+    await press("Fill with an example");
+    await press("Go back");
+    assert.deepEqual(await values(...FIELDS), typed);
+
+    await press("Check");
+    await sees("a proof can be made");
+    await type({ hi: "60" });
+    await lacks("a proof can be made");
+    await loseAnswer(/v1\/tasks$/);
+    await press("Prove");
+    await sees("the node did not answer");
+    await press("Prove");
+    await sees("What was proved");
+    const { tasks } = await api("GET", "tasks");
+    const [proof, ...others] = tasks.filter((/** @type {{ kind: string }} */ it) => it.kind === "prove");
+    assert.deepEqual(others, []);
+
+    await page.goBack();
+    await type({ value: "51" });
+    await sees("This blinding was used for another input");
+    await looksRight("blinding-reused");
+    await press("Prove");
+    await press("Go back");
+    assert.deepEqual(await values("blinding"), ["0x1234"]);
+    await press("Random value");
+    await lacks("This blinding was used");
+
+    // The form has other values than this task.
+    const refused = await api("POST", "tasks", { plugin: "range", input: { value: 7, lo: 40, hi: 60, blinding: "5" } });
+    await browser.goto(`#/tasks/${refused.id}`, "Task");
+    await sees("Why it was refused");
+    await lacks(/Back to the form|it has ended/);
+
+    await browser.goto("#/receipts", "Receipts");
+    await type({ Task: proof.id });
+    await press("Check");
+    await sees("is in the log of");
+    await type({ Task: refused.id });
+    await lacks("is in the log of");
+
+    await browser.goto(`#/tasks/${proof.id}`, "Task");
+    await press("Verify here");
+    await sees("All checks passed.");
+    await api("POST", `circuits/${proof.circuit}/revocation`, { reason: "a gate is missing" });
+    await sees("Reason: a gate is missing");
+    await lacks(/All checks passed|What was proved/);
+    await looksRight("revoked-proof");
+    await browser.goto("#/plugins/range", /^range@/);
+    await press("Check");
+    await sees("the circuit's key is revoked");
+    await looksRight("revoked-circuit");
+
+    await page.getByLabel(/^bits/).fill("8");
+    await press("Create this circuit");
+    await page.getByRole("heading", { level: 1, name: "Circuit" }).waitFor();
+    const made = page.url().split("/").at(-1);
+    await browser.goto("#/plugins/range", /^range@/);
+    await row(made).waitFor();
+
+    const asked = page.waitForEvent("dialog");
+    await page.close({ runBeforeUnload: true });
+    await (await asked).dismiss();
+    assert.deepEqual(await values("value"), ["51"]);
+  },
+
+  async prove() {
+    const FIELDS = ["value", "lo", "hi", "blinding"];
+    await logIn("#/plugins/range");
+    await type({ value: "987654321", lo: "1", hi: "9999999999" });
+    const typed = await values(...FIELDS);
+    const [tab] = await Promise.all([context.waitForEvent("page"), page.getByRole("link", { name: "Keep it in this browser instead" }).click()]);
+    lookAt(tab);
+    await press("Load");
+    assert.deepEqual(await values(...FIELDS), typed);
+    const lasting = await page.evaluate(() => JSON.stringify([location.href, window.name, history.state, sessionStorage, localStorage]));
+    for (const secret of [typed[0], typed[3]]) assert.ok(!lasting.includes(secret), lasting);
+
+    await page.getByText("Options", { exact: true }).click();
+    await type({ "The plugin's parameters": "{" });
+    await sees("Your values are kept");
+    assert.deepEqual(await values(...FIELDS), typed);
+    await looksRight("prove-kept");
+    await type({ "The plugin's parameters": "" });
+    await press("Load");
+    await press("Prove");
+    await sees("The proof is made and verified.");
+    for (const name of ["Write JSON", "Use the form"]) await press(name);
+    assert.equal(await page.getByText("Download the proof file").count(), 1);
+    assert.deepEqual(await values(...FIELDS), typed);
+    await press("Random value");
+    await lacks("Download the proof file");
+
+    await field("Plugin").selectOption("merkle");
+    await press("Load");
+    const [second] = await values("leaves 1");
+    await press("Remove leaves 0");
+    await press("Add");
+    assert.deepEqual(await page.locator(".item label").allTextContents(), ["leaves 0", "leaves 1", "leaves 2"]);
+    assert.deepEqual(await values("leaves 0"), [second]);
+  },
+
+  async lists() {
+    // The page asks for one task at a time, as if the list were long.
+    await page.route(/v1\/tasks\?/, (/** @type {{ continue(changes: object): void, request(): { url(): string } }} */ route) =>
+      route.continue({ url: route.request().url().replace("limit=50", "limit=1") }));
+    const submit = async () => (await api("POST", "tasks", { plugin: "range", input: { value: 30, lo: 1, hi: 100, blinding: "7" } })).id;
+    const listed = (/** @type {string} */ id) => page.getByTitle(id).waitFor();
+    const oldest = await submit();
+    await submit();
+    await logIn("#/tasks");
+    await press("Show more");
+    await listed(oldest);
+    await listed(await submit());
+
+    await page.getByRole("cell", { name: "default" }).first().dblclick({ position: { x: 10, y: 12 } });
+    const newest = await submit();
+    await age(/^paused while text is selected/);
+    await page.evaluate(() => getSelection()?.removeAllRanges());
+    await listed(newest);
+    await age(/^live/);
+  },
+};
+
+/** @type {string[]} */
+const errors = [];
+context.on("weberror", (/** @type {{ error(): Error }} */ it) => errors.push(String(it.error().stack)));
+try {
+  await STORIES[story]();
+  assert.deepEqual(errors, []);
+} catch (error) {
+  console.error(await page.locator("body").innerText(), errors);
+  throw error;
+} finally {
+  await browser.stop();
+}
