@@ -222,6 +222,21 @@ const STORIES = {
     await logIn("#/tenants", url, own.secret);
     await press(`Revoke ${own.key.id}`);
     await sees("You are logged in with it");
+    await press("Revoke");
+    await page.getByRole("heading", { name: "Log in" }).waitFor();
+
+    // A login that ends by itself keeps the input for the same user.
+    await api("PUT", "admin/tenants/acme", { suspended: false });
+    const member = await api("POST", "admin/keys", { tenant: "acme", role: "submitter" });
+    const { digest } = await api("GET", "plugins/range");
+    await logIn(`#/plugins/${digest}`, url, member.secret);
+    await type({ value: "31" });
+    await api("PUT", "admin/tenants/acme", { suspended: true });
+    await page.getByRole("heading", { name: "Log in" }).waitFor();
+    await api("PUT", "admin/tenants/acme", { suspended: false });
+    await type({ Key: member.secret });
+    await press("Log in");
+    assert.deepEqual(await values("value"), ["31"]);
   },
 
   async input() {
@@ -271,8 +286,8 @@ const STORIES = {
     await lacks("This blinding was used");
 
     // The form has other values than this task.
-    const refused = await api("POST", "tasks", { plugin: "range", input: { value: 7, lo: 40, hi: 60, blinding: "5" } });
-    await browser.goto(`#/tasks/${refused.id}`, "Task");
+    const { task: refused } = await (await request("POST", "tasks?wait=45s", { plugin: "range", input: { value: 7, lo: 40, hi: 60, blinding: "5" } })).json();
+    await browser.goto(`#/tasks/${refused}`, "Task");
     await sees("Why it was refused");
     await lacks(/Back to the form|it has ended/);
 
@@ -280,7 +295,7 @@ const STORIES = {
     await type({ Task: proof.id });
     await press("Check");
     await sees("is in the log of");
-    await type({ Task: refused.id });
+    await type({ Task: refused });
     await lacks("is in the log of");
 
     await browser.goto(`#/tasks/${proof.id}`, "Task");
@@ -335,6 +350,10 @@ const STORIES = {
     await press("Random value");
     await lacks("Download the proof file");
 
+    await api("POST", `circuits/${(await api("GET", "plugins/range")).default_circuit}/revocation`, { reason: "a gate is missing" });
+    await press("Load");
+    await sees("Reason: a gate is missing");
+
     await field("Plugin").selectOption("merkle");
     await press("Load");
     const [second] = await values("leaves 1");
@@ -357,7 +376,7 @@ const STORIES = {
     await listed(oldest);
     await listed(await submit());
 
-    await page.getByRole("cell", { name: "default" }).first().dblclick({ position: { x: 10, y: 12 } });
+    await page.evaluate(() => getSelection()?.selectAllChildren(document.querySelector("tbody") ?? document.body));
     const newest = await submit();
     await age(/^paused while text is selected/);
     await page.evaluate(() => getSelection()?.removeAllRanges());

@@ -3,7 +3,8 @@
 
 import { forget, forgetRequests, get, hasKey, health, isFinal, onRefused } from "./api.js";
 import { h, put } from "./dom.js";
-import { liveFacts } from "./live.js";
+import { updateTimes, when } from "./format.js";
+import { liveFacts, TICK } from "./live.js";
 import { show as audit } from "./pages/audit.js";
 import { show as circuit } from "./pages/circuit.js";
 import { show as login } from "./pages/login.js";
@@ -87,7 +88,8 @@ const failed = async (problem, signal) => {
   const state = mayPass && await health(signal).catch(() => undefined);
   if (signal.aborted) return;
   put(main, heading("This page cannot be shown"), problemBox(problem),
-    mayPass && h("p", { class: "quiet" }, "It appears as soon as the node can answer."), state && section("This node", healthChecks(state)));
+    mayPass && h("p", { class: "quiet" }, "The page appears as soon as the node can answer."),
+    state && section("This node", h("p", { class: "quiet" }, "Read ", when(new Date().toISOString()), "."), healthChecks(state)));
   if (mayPass) setTimeout(() => signal.aborted || showPage("retry"), RETRY);
 };
 
@@ -180,4 +182,5 @@ document.getElementById("skip").addEventListener("click", (event) => {
   main.focus();
 });
 
+setInterval(updateTimes, TICK);
 showPage("start");

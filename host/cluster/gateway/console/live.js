@@ -2,10 +2,10 @@
 // @ts-check
 
 import { h, put } from "./dom.js";
-import { ago, updateTimes } from "./format.js";
+import { ago } from "./format.js";
 import { problemBox } from "./ui.js";
 
-const TICK = 1_000;
+export const TICK = 1_000;
 // How late an update may be before its facts count as old, in milliseconds.
 const GRACE = 4_000;
 
@@ -47,7 +47,6 @@ export const liveFacts = (signal) => {
     const code = problem && (problem.code ?? problem.message);
     if (code !== toldCode) put(told, problem && problemBox(problem));
     toldCode = code;
-    updateTimes();
   };
   const ticking = setInterval(show, TICK);
   signal.addEventListener("abort", () => clearInterval(ticking));

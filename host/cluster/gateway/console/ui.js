@@ -2,6 +2,7 @@
 
 import { explained, Problem } from "./api.js";
 import { fresh, h, prose, put } from "./dom.js";
+import { when } from "./format.js";
 
 // The colour of each state. A badge always shows the state's name too.
 const TONES = {
@@ -232,6 +233,10 @@ export const checklist = (checks) => h("ul", { class: "checks" }, checks.map(({ 
     h("span", { class: "mark", "aria-hidden": "true" }, ok === true ? "✓" : ok === false ? "✗" : "–"),
     h("span", {}, h("span", { class: "hidden-text" }, ok === true ? "passed: " : ok === false ? "failed: " : "not checked: "), name,
       note && h("span", { class: "quiet" }, prose(` ${note}`))))));
+
+// The notice for everything under a revoked verifying key.
+export const revocation = (revoked, consequence) => revoked && h("div", { class: "problem", role: "alert" },
+  h("p", {}, h("strong", {}, "The verifying key was revoked ", when(revoked.at), ". ", consequence)), h("p", {}, "Reason: ", revoked.reason));
 
 // A node's health checks.
 export const healthChecks = (health) => table("What the node depends on", [

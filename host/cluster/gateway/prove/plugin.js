@@ -5,7 +5,7 @@ import { get, hasKey, text } from "../console/api.js";
 import { h, put } from "../console/dom.js";
 import { inputDraft } from "../console/draft.js";
 import { counted } from "../console/format.js";
-import { choice, field, heading, link, section } from "../console/ui.js";
+import { choice, field, heading, link, revocation, section } from "../console/ui.js";
 import { firstParty, loadFile, loadFirstParty, loadOfNode } from "./sources.js";
 import { proved, workForm } from "./work.js";
 
@@ -119,9 +119,12 @@ export const pluginView = async (query, left) => {
     const options = { ...call, params: written || undefined, setup: setup.files[0] };
     const ofNode = offered.find((it) => it.digest === plugin.value);
     const linked = plugin.value === circuit?.component && written === linkedParams ? circuit?.id : undefined;
-    const load = () => {
-      if (ofNode) return loadOfNode(ofNode.digest, written ? linked : ofNode.default_circuit, options);
-      return plugin.value === FILE ? loadFile(component.files[0], options) : loadFirstParty(plugin.value, options);
+    /** @type {{ key_digest: string }[]} */
+    let revocations = [];
+    const load = async () => {
+      if (!ofNode) return plugin.value === FILE ? loadFile(component.files[0], options) : loadFirstParty(plugin.value, options);
+      ({ revocations } = await get("verifying-keys", call.signal));
+      return loadOfNode(ofNode.digest, written ? linked : ofNode.default_circuit, options);
     };
     fields.disabled = true;
     const prover = await load().finally(() => { fields.disabled = false; });
@@ -131,7 +134,8 @@ export const pluginView = async (query, left) => {
       shown.draft.take(handed.text);
       handed.text = undefined;
     }
-    put(input, section(shown.title, proveForm(prover, shown.draft, loaded.signal)));
+    const revoked = revocations.find((it) => it.key_digest === prover.keyDigest);
+    put(input, section(shown.title, revocation(revoked, "This node accepts no proof under it."), proveForm(prover, shown.draft, loaded.signal)));
   });
   return [
     heading("Prove in this browser"),

@@ -3,9 +3,9 @@
 import { get, getPlugin, optional, post, replace, withQuery } from "../api.js";
 import { h, prose, put } from "../dom.js";
 import { bytes, number, quantile, span, when, words } from "../format.js";
-import { badge, button, copyable, dialog, doing, facts, field, filled, folded, heading, link, lints, problemBox, save, section, submit, table, tile } from "../ui.js";
+import { badge, button, copyable, dialog, doing, facts, field, filled, folded, heading, link, lints, problemBox, revocation, save, section, submit, table, tile } from "../ui.js";
 import { STAGES, newest } from "./overview.js";
-import { revocation, trial } from "./trial.js";
+import { trial } from "./trial.js";
 
 // Circuits up to this k are drawn automatically, larger ones on request.
 const READ_MAX_K = 16;

@@ -5,9 +5,9 @@ import { saveChanges } from "../changes.js";
 import { h, prose, put } from "../dom.js";
 import { bytes, short, when } from "../format.js";
 import { schemaForm } from "../schema-form.js";
-import { answering, ask, badge, button, choice, copyable, dialog, doing, facts, field, folded, heading, link, lints, problemBox, section, submit, table, unseen } from "../ui.js";
+import { answering, ask, badge, button, choice, copyable, dialog, doing, facts, field, folded, heading, link, lints, problemBox, revocation, section, submit, table, unseen } from "../ui.js";
 import { pluginName } from "./plugins.js";
-import { revocation, trial } from "./trial.js";
+import { trial } from "./trial.js";
 
 // How many of the newest tasks are searched for circuits.
 const TASKS = 200;

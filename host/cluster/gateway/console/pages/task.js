@@ -4,11 +4,10 @@ import { blob, events, get, optional, remove, text } from "../api.js";
 import { h, prose, put } from "../dom.js";
 import { bytes, counted, number, short, span, when, words } from "../format.js";
 import { claim, readable } from "../reading.js";
-import { ask, badge, button, copyable, doing, facts, folded, heading, link, problemBox, save, say, section, table, unseen } from "../ui.js";
+import { ask, badge, button, copyable, doing, facts, folded, heading, link, problemBox, revocation, save, say, section, table, unseen } from "../ui.js";
 import { onChain } from "./circuit.js";
 import { failures } from "./failures.js";
 import { isRefused, STAGES } from "./overview.js";
-import { revocation } from "./trial.js";
 import { verification } from "./verification.js";
 
 const isFinal = (task) => ["done", "failed", "cancelled"].includes(task.state);

@@ -4,7 +4,6 @@
 import { call, create, get, NODE, Problem } from "../api.js";
 import { fresh, h, put } from "../dom.js";
 import { inputDraft } from "../draft.js";
-import { when } from "../format.js";
 import { hex } from "../sha256.js";
 import { indented, snippets } from "../snippets.js";
 import { answering, button, choice, copy, field } from "../ui.js";
@@ -21,10 +20,6 @@ const report = (found, revoked) => found.satisfied
   : [h("p", { class: "verdict bad", role: "status" }, "The input does not satisfy the circuit."),
     found.code && h("p", {}, h("code", {}, found.code)), failures(found.failures ?? []),
     found.more > 0 && h("p", { class: "quiet" }, `And ${found.more} more.`)];
-
-// The notice for everything under a revoked verifying key.
-export const revocation = (revoked, consequence) => revoked && h("div", { class: "problem", role: "alert" },
-  h("p", {}, h("strong", {}, "The verifying key was revoked ", when(revoked.at), ". ", consequence)), h("p", {}, "Reason: ", revoked.reason));
 
 // Only names link a field to a public input. No field is called private: a circuit may publish it under another name.
 const privacy = (revealed) => (name) => revealed.includes(name) ? "public" : undefined;
