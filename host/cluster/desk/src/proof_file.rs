@@ -11,8 +11,12 @@ use aureole_proof_file::{Bytes, CircuitBytes, Presentation, ProofFile, PublicInp
 use aureole_store::DepotError;
 use aureole_verbs::{Blob, Caller, GetProof, GetProofFile, GetReceipt, GetTask, Perform};
 use aureole_worker_engine::together;
+use serde_json::Value;
 
 use super::{Desk, Handle, blocking, storage};
+
+/// The keyword at the root of either schema with which an author declares a plugin anonymous.
+const ANONYMOUS: &str = "x-aureole-anonymous";
 
 /// Size of the cache. An application fetches many files of a few circuits.
 const KEPT_MAX: usize = 8;
@@ -78,16 +82,20 @@ impl Handle<GetProofFile> for Desk {
         file.forgeable = view.is_forgeable();
         file.ceremony = ceremony::named(&view.params).map(str::to_owned);
         file.params = Some(view.params);
-        file.presentation = self.presentation(&record.plugin).await?;
+        let description = self.description_of(&record.plugin).await?;
+        file.presentation = Presentation::of_schema(&description["params_schema"]);
         file.revoked = self.revocation_of(&facts.key_digest).map(|it| Revocation {
             at: it.at.to_string(),
             reason: it.reason,
         });
-        file.receipt = match self.perform(caller, GetReceipt { task: id }).await {
-            // The proof is older than the log.
-            Err(problem) if problem.is(codes::task::NO_PROOF) => None,
-            receipt => Some(receipt?),
-        };
+        // A receipt names the task and the time of its submission, which link one sender's proofs.
+        if !is_anonymous(&description) {
+            file.receipt = match self.perform(caller, GetReceipt { task: id }).await {
+                // The proof is older than the log.
+                Err(problem) if problem.is(codes::task::NO_PROOF) => None,
+                receipt => Some(receipt?),
+            };
+        }
         blocking(move || {
             let text = file.write();
             let text = text.map_err(|error| Problem::new(FILE_TOO_LARGE, error.to_string()))?;
@@ -100,18 +108,29 @@ impl Handle<GetProofFile> for Desk {
     }
 }
 
+/// Whether a plugin's proofs must not show who asked for them.
+fn is_anonymous(description: &Value) -> bool {
+    let declared = ["params_schema", "input_schema"].map(|it| &description[it][ANONYMOUS]);
+    match declared {
+        // The released components of these two plugins are older than the keyword.
+        [Value::Null, Value::Null] => {
+            matches!(description["name"].as_str(), Some("member" | "member-evm"))
+        }
+        // A slip such as "true" in quotes must not expose anybody.
+        _ => declared.iter().any(|it| !it.is_null() && **it != false),
+    }
+}
+
 impl Desk {
-    /// Returns a plugin's claim, and how its public inputs read.
-    async fn presentation(&self, plugin: &Digest) -> Result<Presentation, Problem> {
+    /// Returns what a plugin says about itself, or null if the ledger lacks that.
+    async fn description_of(&self, plugin: &Digest) -> Result<Arc<Value>, Problem> {
         let description = self
             .coordinator
             .read(|state| Some(state.plugin(plugin)?.facts.as_ref()?.description));
-        let Some(description) = description else {
-            return Ok(Presentation::default());
-        };
-        let description = self.documents.get(&description).await?;
-        let schema = description.get("params_schema");
-        Ok(schema.map(Presentation::of_schema).unwrap_or_default())
+        match description {
+            Some(description) => self.documents.get(&description).await,
+            None => Ok(Arc::default()),
+        }
     }
 
     async fn circuit_part(
