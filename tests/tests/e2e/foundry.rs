@@ -82,6 +82,10 @@ async fn forge_tests_and_deploys_the_project_and_viem_spends_its_nullifier_once(
     write_project(folder).await?;
     let app = folder.join("app");
 
+    let source = fs::read_to_string(app.join("src/App.sol"))?;
+    for comparison in ["values[0] != ROOT", "values[1] != LAST_INDEX"] {
+        assert!(source.contains(comparison), "{source}");
+    }
     let tested = output(forge(&app)?.args(["test", "--via-ir"]))?;
     assert!(tested.contains("5 passed; 0 failed"), "{tested}");
     // A script holds the verifier's code and more, so it must not count as a contract.

@@ -5,7 +5,9 @@ import {IVerifier} from "./Verifier.sol";
 
 /// Accepts each nullifier once. A prover can make many proofs of one statement, so never store a proof's hash.
 ///
-/// Before you use it: compare the other public inputs with your state, such as a Merkle root. Anybody can copy a
+/// If the circuit has a `root`, a `last_index` or a `scope`, it must be that of the proof in `test/proof.json`.
+///
+/// Before you use it: compare the other public inputs with your state, such as an amount. Anybody can copy a
 /// pending proof, so make the beneficiary a public input and do not rely on `msg.sender`.
 contract App {
     /// The statements in one proof, and the public inputs of each.
@@ -13,7 +15,7 @@ contract App {
     uint256 private constant INPUTS = %INPUTS%;
     /// The nullifier is the hash of %NULLIFIER%.
     uint256 private constant NULLIFIER_START = %START%;
-    uint256 private constant NULLIFIER_END = %END%;
+    uint256 private constant NULLIFIER_END = %END%;%CONSTANTS%
 
     IVerifier public immutable VERIFIER;
     mapping(bytes32 nullifier => bool) public spent;
@@ -21,6 +23,7 @@ contract App {
     event Spent(bytes32 indexed nullifier);
 
     error InvalidProof();
+    error OtherGroupOrScope();
     error AlreadySpent();
 
     constructor(IVerifier verifier) {
@@ -30,7 +33,8 @@ contract App {
     function submit(uint256[] calldata publicInputs, bytes calldata proof) external {
         if (!VERIFIER.verify(publicInputs, proof)) revert InvalidProof();
         for (uint256 i = 0; i < STATEMENTS; i++) {
-            bytes32 nullifier = nullifierOf(publicInputs[i * INPUTS:]);
+            uint256[] calldata values = publicInputs[i * INPUTS:];%COMPARISONS%
+            bytes32 nullifier = nullifierOf(values);
             if (spent[nullifier]) revert AlreadySpent();
             spent[nullifier] = true;
             emit Spent(nullifier);

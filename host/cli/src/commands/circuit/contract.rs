@@ -48,7 +48,8 @@ pub(crate) struct Contract {
     /// Write a Foundry project: the contract, an application, a deploy script and a test
     #[arg(long, value_name = "DIR")]
     foundry: Option<PathBuf>,
-    /// Bundle with the proof for the project's test. Default: a proof of the crate's first example
+    /// Bundle with the proof for the project's test. The application accepts only its `root`, `last_index` and `scope`.
+    /// Default: a proof of the crate's first example
     #[arg(long, value_name = "DIR")]
     proof: Option<PathBuf>,
     /// Public input that the project's application accepts once. Default: `nullifier`, or else all together

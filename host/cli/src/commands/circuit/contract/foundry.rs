@@ -1,5 +1,6 @@
 //! A Foundry project around a verifier: an application, a deploy script, and a test with a real proof.
 
+use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
@@ -20,6 +21,10 @@ pub(super) const VERIFIER: &str = "src/Verifier.sol";
 /// The error for a project that has no proof.
 pub(super) const NEEDS_PROOF: &str = "the project's test needs a proof of this circuit: make one with `aureole prove \
     --for evm -o proof` or `aureole plugin prove --for evm -o proof`, and add `--proof proof`";
+
+/// The public inputs that name a group or a vote. Anybody can prove membership in a group of their own, and a member
+/// has another nullifier in each scope, so the application accepts one value of each.
+const FIXED: [&str; 3] = ["root", "last_index", "scope"];
 
 macro_rules! template {
     ($name:literal) => {
@@ -153,6 +158,30 @@ impl Project<'_> {
         let digits = |bytes: &[u8]| format!("0x{}", hex::encode(bytes));
         let proof = json!({"publicInputs": Vec::from_iter(words.chunks(32).map(digits)), "proof": digits(proof)});
 
+        let (mut constants, mut comparisons) = (String::new(), String::new());
+        for (at, input) in self.inputs.iter().enumerate() {
+            if input.rows != 1 || !FIXED.contains(&input.name.as_str()) {
+                continue;
+            }
+            let (index, constant) = (rows(&self.inputs[..at]), input.name.to_uppercase());
+            let values = Vec::from_iter(words.chunks(32).skip(index).step_by(each).map(digits));
+            ensure!(
+                values.iter().all(|it| *it == values[0]),
+                "the proof's inputs differ in `{}`, and the application accepts one value: give --proof a proof \
+                 for one group and scope",
+                input.name
+            );
+            write!(
+                constants,
+                "\n    uint256 public constant {constant} = {};",
+                values[0]
+            )?;
+            write!(
+                comparisons,
+                "\n            if (values[{index}] != {constant}) revert OtherGroupOrScope();"
+            )?;
+        }
+
         let filled = TEMPLATES.map(|(file, template)| {
             let text = template
                 .replace("%VERIFIER%", super::name(self.contract))
@@ -160,6 +189,8 @@ impl Project<'_> {
                 .replace("%INPUTS%", &each.to_string())
                 .replace("%START%", &start.to_string())
                 .replace("%END%", &end.to_string())
+                .replace("%CONSTANTS%", &constants)
+                .replace("%COMPARISONS%", &comparisons)
                 .replace("%NULLIFIER%", &nullifier);
             (file, text)
         });
