@@ -30,11 +30,16 @@ pub(super) fn is_declared(circuit: &Circuit, cell: (u32, u32)) -> bool {
         .is_some_and(|it| it.cells.contains(&cell))
 }
 
+/// Whether the circuit has enough public values for two points.
+pub(super) fn may_fit(circuit: &Circuit) -> bool {
+    cells(circuit).len() >= 12
+}
+
 /// Warns of a component that has code of snark-verifier, as the paths in its panic messages show.
 pub(super) fn in_code(circuit: &Circuit, component: &[u8]) -> Option<Lint> {
     let is_likely = circuit.backend.transcript().is_some()
         && circuit.accumulator.is_none()
-        && cells(circuit).len() >= 12
+        && may_fit(circuit)
         && String::from_utf8_lossy(component).contains("snark-verifier");
     is_likely.then(|| lint("the plugin has code of snark-verifier, and declares no accumulator"))
 }

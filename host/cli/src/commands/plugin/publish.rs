@@ -1,16 +1,20 @@
 //! `aureole plugin publish`: build, check, sign, upload.
 
-use std::fmt::Display;
+mod hazards;
+
 use std::path::{Path, PathBuf};
 
-use anyhow::bail;
+use anyhow::{Context as _, bail, ensure};
+use aureole_audit::Report;
+use aureole_build::Locked;
 use aureole_prover::K_MAX;
 use aureole_runtime::Description;
 use clap::Args;
+use serde_json::Value;
 
 use super::audit::{self, AuditFile, Auditor};
 use super::check::{Findings, steps};
-use super::source::Source;
+use super::source::{self, Source};
 use super::{examples, key, registry};
 use crate::artifact::{Artifact, signature};
 use crate::commands::Context;
@@ -20,8 +24,9 @@ use crate::{print, progress};
 
 /// Build and check a plugin, then upload it to a node or an OCI registry.
 ///
-/// Nothing is sent that the check refuses. A short search for missing constraints warns of what it
-/// finds. With --signing-key the component's digest is signed, and the
+/// Nothing is sent if the check refuses the plugin, if a short search forges a proof, or if the plugin
+/// has an unsound gadget or an undeclared accumulator. `audit.toml` can accept the last three. The
+/// search's other findings are warnings. With --signing-key the component's digest is signed, and the
 /// node shows who published the plugin; a node may take plugins of trusted signers only.
 #[derive(Debug, Args)]
 pub(crate) struct Publish {
@@ -41,7 +46,18 @@ pub(crate) struct Publish {
 pub(super) async fn run(context: &Context, options: &Publish) -> anyhow::Result<()> {
     #[cfg(feature = "oci")]
     let to = options.to.as_deref().map(str::parse).transpose()?;
-    let bytes = options.source.component()?;
+    let Source { sdk, chain, .. } = &options.source;
+    let (bytes, unsound) = match options.source.folder() {
+        Some(folder) => {
+            let built = source::build(folder, sdk.as_deref(), *chain, Locked::No)?;
+            (built.component.bytes, built.unsound)
+        }
+        None => {
+            let bytes = options.source.component()?;
+            let unsound = hazards::gadgets_in(&bytes);
+            (bytes, unsound)
+        }
+    };
     // The node says itself which k it takes.
     let host = Host::open(bytes.clone(), K_MAX, Purpose::Trial).await?;
     let spinner = progress::spinner(context.output, "checking");
@@ -51,7 +67,8 @@ pub(super) async fn run(context: &Context, options: &Publish) -> anyhow::Result<
     let Some(description) = description else {
         bail!(findings.refusal());
     };
-    search(context, options, &host, &description).await?;
+    let searched = search(context, options, &host, &description, &unsound).await;
+    searched.context("the plugin was not published")?;
     let signature = match &options.key {
         Some(file) => Some(key::sign(file, host.component().as_bytes())?),
         None => signature::beside(&options.source.path)?,
@@ -84,34 +101,24 @@ pub(super) async fn run(context: &Context, options: &Publish) -> anyhow::Result<
     registry::send(context, artifact, &name).await
 }
 
-/// Shows what a short search for missing constraints finds. Only different layouts of key and witness are an error.
+/// Fails if the plugin's proofs can be forged, or if the search for a forgery cannot run. Other findings are warnings.
 async fn search(
     context: &Context,
     options: &Publish,
     host: &Host,
     description: &Description,
+    unsound: &[String],
 ) -> anyhow::Result<()> {
-    let warn = |text: &dyn Display| print::remark(format_args!("warning: {text}"));
-    let failed = |error: anyhow::Error| {
-        warn(&format!(
-            "the search for missing constraints failed: {error:#}"
-        ))
-    };
     let folder = options.source.folder();
-    let read = || {
-        let all = [
-            audit::examples_in(folder)?,
-            examples::of_plugin(description),
-        ]
-        .concat();
-        anyhow::Ok((
-            AuditFile::read(folder.unwrap_or(Path::new(".")))?,
-            audit::by_params(all, description)?,
-        ))
-    };
-    let Ok((file, circuits)) = read().map_err(failed) else {
-        return Ok(());
-    };
+    let file = AuditFile::read(folder.unwrap_or(Path::new(".")))?;
+    let all = [
+        audit::examples_in(folder)?,
+        examples::of_plugin(description),
+    ];
+    let mut circuits = audit::by_params(all.concat(), description)?;
+    let defaults = description.default_params.clone();
+    let defaults = defaults.filter(|it| circuits.iter().all(|(params, _)| params != it));
+    circuits.extend(defaults.map(|it| (it, Vec::new())));
     let auditor = Auditor {
         context,
         host,
@@ -121,27 +128,46 @@ async fn search(
         time: Some(audit::SHORT_TIME),
         reveal: false,
     };
-    let mut reports = Vec::new();
+    let (mut reports, mut known) = (Vec::new(), Report::default());
+    known.findings = hazards::of_gadgets(unsound);
     for (params, examples) in circuits {
-        let Ok(recording) = host
-            .recording(params)
-            .await
-            .map_err(failure)
-            .map_err(failed)
-        else {
-            continue;
-        };
+        let recording = host.recording(params).await.map_err(failure)?;
         auditor.check_layouts(&recording, &examples).await?;
-        if let Ok(mut report) = auditor.search(&recording, &examples).await.map_err(failed) {
+        if !examples.is_empty() {
+            let searched = auditor.search(&recording, &examples).await;
+            let mut report = searched
+                .context("the search for a forged proof failed: see `aureole plugin test`")?;
             file.accepted.apply(&recording.params, &mut report);
             reports.push(report);
         }
+        let found = hazards::of_accumulator(host, auditor.schemas, &recording, &examples);
+        known.findings.extend(found.await?);
     }
+    file.accepted.apply(&Value::Null, &mut known);
+
+    // Before the merge, in which a finding with more places replaces one with a forgery.
+    let open = reports.iter().flat_map(Report::open);
+    let forged = Vec::from_iter(
+        open.filter(|it| it.forgery().is_some())
+            .map(ToString::to_string),
+    );
+    ensure!(
+        forged.is_empty(),
+        "a proof can be forged:\n{}\nMend the circuit. If a forgery is harmless, accept it with `aureole plugin fuzz \
+         --accept WORDS --reason TEXT`, or remove the impossible example that it is about",
+        forged.join("\n")
+    );
+    let mut unaccepted = Vec::from_iter(known.open().map(hazards::explain));
+    unaccepted.dedup();
+    ensure!(unaccepted.is_empty(), "{}", unaccepted.join("\n"));
+
     let report = audit::merged(reports);
-    report.open().for_each(|it| warn(it));
+    for finding in report.open() {
+        print::remark(format_args!("warning: {finding}"));
+    }
     if report.open().next().is_some() {
-        warn(
-            &"the circuit may lack a constraint, and a published version cannot be replaced: see `aureole plugin fuzz`",
+        print::remark(
+            "warning: the circuit may lack a constraint, and a published version cannot be replaced: see `aureole plugin fuzz`",
         );
     }
     Ok(())

@@ -82,7 +82,8 @@ impl AuditFile {
                 findings.find(|it| it.key() == (text("rule"), text("region"), text("gate")));
             finding.map(|it| it.count.cast_signed())
         };
-        entries.retain(|entry| found(entry).is_some());
+        // An entry without places is for `plugin publish`, and no search finds it.
+        entries.retain(|entry| found(entry).is_some() || entry["places"].as_integer() == Some(0));
         for entry in entries.iter_mut() {
             if let Some(places) = found(entry).filter(|it| Some(*it) < entry["places"].as_integer())
             {
