@@ -2,7 +2,7 @@
 
 use std::{
     ffi::OsStr,
-    path::Path,
+    path::{Path, PathBuf},
     process::{Command, Stdio},
 };
 
@@ -10,7 +10,7 @@ use anyhow::{Context as _, ensure};
 use serde_json::Value;
 
 use crate::key::KEY;
-use crate::place::{binary, params_dir};
+use crate::place::{binary, params_dir, target_dir};
 
 /// What a command did.
 #[derive(Clone, Debug)]
@@ -61,6 +61,7 @@ pub fn command(params: &Path, url: Option<&str>, folder: &Path) -> anyhow::Resul
     command
         .current_dir(folder)
         .env("AUREOLE_PARAMS_DIR", params)
+        .env("XDG_CACHE_HOME", cache_dir()?)
         .env("AUREOLE_KEY", KEY)
         // No test may use the developer's credentials for registries.
         .env("DOCKER_CONFIG", folder)
@@ -70,6 +71,14 @@ pub fn command(params: &Path, url: Option<&str>, folder: &Path) -> anyhow::Resul
         command.env("AUREOLE_URL", url);
     }
     Ok(command)
+}
+
+/// The cache of the commands under test. The developer's own would learn to trust the keys of test plugins.
+///
+/// # Errors
+/// When the build's folder is not found.
+pub fn cache_dir() -> anyhow::Result<PathBuf> {
+    Ok(target_dir()?.join("test-cache"))
 }
 
 /// Runs a command to its end.

@@ -442,10 +442,10 @@ fn deadline(text: &str) -> Result<Deadline, String> {
 
 /// Verify proofs from their bundles: on this machine without a network, or on a node.
 ///
-/// The verdict says which key it trusted: the one of --key, a first-party one, or none. With none,
-/// the proof holds for a circuit of the sender's choice, and fails --expect and --published. With
-/// --on-node, the node uses its own verifying key, and verifies proofs of the same circuit
-/// together. Exits 0 if all proofs are valid, 1 otherwise.
+/// A proof passes only under a key that you chose: the one of --key, a first-party one, or that of a
+/// plugin that you have proved with on this machine. With --on-node, --circuit chooses one too. The
+/// node then uses its own verifying key, and verifies proofs of the same circuit together. Exits 0
+/// if all proofs are valid, 1 otherwise.
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
     /// Files or folders written by `aureole prove` or `aureole task bundle`
@@ -457,7 +457,7 @@ pub(crate) struct Verify {
     /// Accept only this value of a public input, such as lo=18; may be given several times
     #[arg(long, value_name = "NAME=VALUE", conflicts_with = "on_node")]
     pub(crate) expect: Vec<aureole_verify::Expectation>,
-    /// Accept only a proof of this list or group: a custodian's published.json, or a group's folder
+    /// Accept only a proof of this list or vote: a custodian's published.json, a ballot.json, or a group's folder
     #[arg(long, value_name = "PATH", conflicts_with = "on_node")]
     pub(crate) published: Option<PathBuf>,
     /// Refuse a circuit that is not first-party and needs more work, in estimated seconds of one core
@@ -470,7 +470,7 @@ pub(crate) struct Verify {
     #[arg(long)]
     pub(crate) on_node: bool,
     /// The circuit on the node: its id (cir_...), or a plugin as NAME or NAME@VERSION [default: the
-    /// plugin and the parameters that the bundle names]
+    /// plugin and the parameters that the bundle names, if you have chosen their key]
     #[arg(long, requires = "on_node")]
     pub(crate) circuit: Option<String>,
 }

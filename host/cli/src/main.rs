@@ -15,6 +15,7 @@ mod files;
 mod host;
 mod inputs;
 mod order;
+mod own_keys;
 mod print;
 mod progress;
 mod statement;

@@ -93,7 +93,9 @@ pub(super) fn built(name: &str) -> anyhow::Result<PathBuf> {
 
 impl Component {
     fn check(&self, name: &str) -> anyhow::Result<()> {
-        let verdict = self.run("verify proof")?;
+        let manifest: Value = serde_json::from_slice(&self.read("proof/bundle.json")?)?;
+        let key = manifest["key_digest"].as_str().context("no key")?;
+        let verdict = self.run(&format!("verify proof --key {key}"))?;
         ensure!(verdict["valid"] == true, "the old bundle: {verdict}");
         self.proves_as_before("plugin.wasm", "again")?;
         if self.ceremony.is_some() {

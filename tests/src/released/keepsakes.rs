@@ -67,7 +67,10 @@ impl Caller {
                 false => params_dir()?,
             };
             let alone = |arguments: &[&str]| cli::aureole_with(&params, None, folder, arguments);
-            let verdict = alone(&["--output", "json", "verify", &bundle])?.stdout;
+            let manifest: Value =
+                serde_json::from_slice(&fs::read(folder.join(&bundle).join("bundle.json"))?)?;
+            let digest = manifest["key_digest"].as_str().context("no key")?;
+            let verdict = alone(&["--output", "json", "verify", &bundle, "--key", digest])?.stdout;
             let verdict: Value = serde_json::from_str(&verdict).with_context(|| bundle.clone())?;
             ensure!(verdict["valid"] == !is_revoked, "{bundle}: {verdict}");
             ensure!(

@@ -47,6 +47,7 @@ mod privacy;
 mod proof_file;
 mod prove_page;
 mod receipts;
+mod recipients;
 mod refusals;
 mod repeats;
 mod rollout;

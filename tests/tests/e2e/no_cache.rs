@@ -20,14 +20,19 @@ fn a_user_without_a_cache_proves_verifies_and_runs_a_node() -> anyhow::Result<()
             command.envs(home.map(|it| ("HOME", it)));
             command
         };
+        let mut key = String::new();
         for line in [
             "plugin prove cubic.wasm --input input.json -o local",
             "plugin inspect cubic.wasm",
-            "verify local",
         ] {
             let output = command(line).output()?;
             assert!(output.status.success(), "{home:?} {line}: {output:?}");
+            // Without a cache the key is not noted, so the command that proves says what `verify` needs.
+            let said = String::from_utf8(output.stderr)?;
+            key.extend(said.split("--key ").nth(1).and_then(|it| it.get(..64)));
         }
+        let verified = command(&format!("verify local --key {key}")).output()?;
+        assert!(verified.status.success(), "{home:?}: {verified:?}");
         assert_eq!(
             temporary.path().read_dir()?.count(),
             0,

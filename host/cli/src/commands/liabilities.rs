@@ -19,6 +19,7 @@ use aureole_client::Client;
 use aureole_client::rest::{TaskRequest, TaskState, Timestamp, TogetherRequest};
 use aureole_proof_file::ProofFile;
 use aureole_sdk::{Fp, field_element};
+use aureole_verify::known_plugins;
 use clap::{Args, Subcommand};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use indicatif::{DecimalBytes, HumanDuration};
@@ -277,6 +278,14 @@ async fn prove(
         (state, None) => bail!("task {id} is {state}"),
     }
     let mut file = ProofFile::read(&client.proof_file(&id).await?)?;
+    // Any tenant can upload a plugin of this name, and no customer's verifier would accept its proofs.
+    let circuit = aureole_receipts::Digest::of(&file.circuit.bytes()?).to_string();
+    let own = known_plugins().iter().filter(|it| it.name == "liabilities");
+    ensure!(
+        own.flat_map(|it| &it.circuits)
+            .any(|it| it.circuit == circuit),
+        "task {id} has an unknown circuit: the node's plugin `liabilities` is not Aureole's"
+    );
     let roots = customer
         .balances
         .iter()

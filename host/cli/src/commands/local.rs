@@ -17,6 +17,7 @@ use crate::bundle::{
 use crate::host::{Verified, check_contract, failure};
 use crate::inputs::{Inputs, Lines, example};
 use crate::order::InputOrder;
+use crate::own_keys::PluginKey;
 use crate::statement::Statement;
 use crate::workbench::Purpose;
 use crate::{print, progress};
@@ -98,6 +99,13 @@ pub(crate) async fn prove(
         })?;
     // The keys are in memory by now.
     let prepared = host.keys(recording).await.map_err(failure)?;
+    let key = PluginKey {
+        plugin: &plugin,
+        component_digest: &host.component().to_string(),
+        circuit_digest: &recording.circuit.digest().to_string(),
+        key_digest: &prepared.key_digest,
+    };
+    key.note();
 
     let mut manifest = Manifest::new(
         plugin,

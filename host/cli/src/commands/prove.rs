@@ -14,6 +14,7 @@ use crate::bundle::{Bundle, Chain, Destination, Kzg, Manifest};
 use crate::host::check_contract;
 use crate::inputs::{self, Inputs, Lines};
 use crate::order::InputOrder;
+use crate::own_keys::PluginKey;
 use crate::print;
 
 /// How long `--example` waits for a plugin that is still being inspected.
@@ -109,24 +110,30 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
             .iter()
             .any(|it| Some(it.name.as_str()) == name && it.is_anonymous())
     {
-        // A receipt names the node and the time, which would link one sender's proofs.
+        // A node before 0.2.0 includes the receipt, which would link one sender's proofs.
         let mut file = ProofFile::read(&client.proof_file(&task.id).await?)?;
         file.receipt = None;
         options.to.write_file(file.write()?.as_bytes())?;
     } else if options.to.path().is_some() {
         download(&client, &task.id, &options.to).await?;
     }
-    let fits = match &task.circuit {
-        Some(circuit) if for_evm && context.output == Output::Text => {
-            let circuit = client.circuit(circuit, Duration::ZERO).await?;
-            let proof_bytes = circuit.proof_bytes.unwrap_or(0);
-            circuit.contract.map(|it| {
-                let words = it.calldata_bytes.saturating_sub(proof_bytes) / 32;
-                check_contract(it.code_bytes, it.code_bytes_max, words)
-            })
-        }
-        _ => None,
+    let circuit = task.circuit.as_deref().context("the task has no circuit")?;
+    let circuit = client.circuit(circuit, Duration::ZERO).await?;
+    let key = PluginKey {
+        plugin: circuit.plugin.as_deref().unwrap_or_default(),
+        component_digest: &circuit.component,
+        circuit_digest: circuit.circuit_digest.as_deref().unwrap_or_default(),
+        key_digest: circuit.key_digest.as_deref().unwrap_or_default(),
     };
+    key.note();
+    let contract = circuit
+        .contract
+        .filter(|_| for_evm && context.output == Output::Text);
+    let fits = contract.map(|it| {
+        let proof_bytes = circuit.proof_bytes.unwrap_or(0);
+        let words = it.calldata_bytes.saturating_sub(proof_bytes) / 32;
+        check_contract(it.code_bytes, it.code_bytes_max, words)
+    });
     task::show(context, task).await?;
     if context.output == Output::Text {
         options.to.announce(matches!(fits, Some(Ok(()))));

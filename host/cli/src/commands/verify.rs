@@ -18,6 +18,10 @@ use crate::arguments::Verify;
 use crate::order::InputOrder;
 use crate::print;
 
+/// Why a proof under a key that the user has not chosen does not pass.
+const UNKNOWN_KEY: &str = "the key is unknown, and a circuit of the sender's choice can show any value: get the key's \
+                           digest from the circuit's author, and give it with --key";
+
 /// The result of verifying a bundle.
 #[derive(Debug, Default, Serialize)]
 struct BundleVerdict {
@@ -46,15 +50,18 @@ struct BundleVerdict {
     /// Without a node: which key was trusted, the claim, and the values as people write them.
     #[serde(skip_serializing_if = "Option::is_none")]
     verdict: Option<Verdict>,
+    /// On a node: whether the bundle alone chose the circuit.
+    #[serde(skip)]
+    has_unknown_key: bool,
     #[serde(skip)]
     order: InputOrder,
 }
 
 impl BundleVerdict {
-    /// The first words for a proof that does not pass. Only a checked one is called invalid.
+    /// The first words for a proof that does not pass. Only one that was checked under a chosen key is called invalid.
     fn refusal(&self) -> &'static str {
         let outcome = self.verdict.as_ref().map(|it| it.outcome);
-        match self.unchecked || outcome == Some(Outcome::UnknownKey) {
+        match self.unchecked || self.has_unknown_key || outcome == Some(Outcome::UnknownKey) {
             true => "NOT verified",
             false => "NOT valid",
         }
@@ -143,9 +150,7 @@ fn in_short(judged: &BundleVerdict) {
     let remarks = [
         judged.forgeable.then(|| print::FORGEABLE.to_owned()),
         ceremony.map(print::trusted_ceremony),
-        judged.verdict.as_ref().map(|verdict| {
-            report::unknown_key(verdict).unwrap_or_else(|| verdict.trust_sentence())
-        }),
+        judged.verdict.as_ref().map(Verdict::trust_sentence),
         judged
             .verdict
             .as_ref()

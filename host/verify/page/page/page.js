@@ -104,7 +104,7 @@ function checks({ key_digest, trust, first_party, expected, published, ceremony,
   const open = list("What it cannot tell", [
     trust === "none" && "What the circuit proves. The sender chose it, and the names of its values.",
     published === "matches"
-      ? "Whether everybody sees the same published values, and whether the others are yours: account and balance, or scope."
+      ? "Whether everybody sees the same published values, and whether the others are yours: account and balance, or message."
       : "Whether these are the values that matter to you. Compare them with those that were published or agreed.",
     "Who made the proof, and whether its key has been revoked since.",
   ]);
@@ -209,6 +209,13 @@ byId("forget").addEventListener("click", () => {
   byId("published").value = "";
   publishedChanged();
 });
+// A verdict, and a check that still runs, are about the values from before the edit.
+byId("wanted").addEventListener("input", () => {
+  if (!chosen) return;
+  worker?.terminate();
+  worker = undefined;
+  show("changed", element("section", element("h2", "Not checked with these values"), element("p", "Press “Check again” when you have finished.")));
+});
 byId("wanted").addEventListener("submit", (event) => {
   event.preventDefault();
   if (chosen) check();
@@ -219,7 +226,7 @@ window.addEventListener("drop", (event) => {
   if (!event.dataTransfer?.files.length) return;
   event.preventDefault();
   const { files } = event.dataTransfer;
-  if (event.target !== byId("published") && files[0].name !== "published.json") return choose(files[0]);
+  if (event.target !== byId("published") && !["published.json", "ballot.json"].includes(files[0].name)) return choose(files[0]);
   byId("published").files = files;
   publishedChanged();
 });

@@ -8,7 +8,7 @@ export interface Options {
   key?: string;
   /** Values that the public inputs must have, by name. Amounts are in whole units, as a verdict shows them. */
   expect?: Record<string, Value | Value[]>;
-  /** A list's `published.json`, or any file of a group's folder, in the same forms as a proof file. */
+  /** A list's `published.json` or a `ballot.json`, in the same forms as a proof file. Other files of a group need `expect.scope`. */
   published?: ProofFile;
   /** Estimated seconds that a circuit may cost unless it is first-party: 20 by default. */
   maxWork?: number;
@@ -41,10 +41,11 @@ export interface PublicValue {
 
 /** The result of verifying a file. Its strings may hold the sender's text: show them as text. */
 export interface Verdict {
-  /** Accept only `verified`. With `unknown_key`, the proof holds for a circuit of the sender's choice. */
+  /** Accept only `verified`. With `unknown_key`, the sender chose the circuit, which may prove nothing. */
   outcome: "verified" | "unknown_key" | "invalid";
+  /** Why the proof must not be accepted. It is null only for `verified`. */
   reason: {
-    code: "proof" | "key_digest" | "other_key" | "expectation" | "revoked" | "forgeable" | "unknown_ceremony" | "receipt";
+    code: "proof" | "key_digest" | "other_key" | "unknown_key" | "expectation" | "revoked" | "forgeable" | "unknown_ceremony" | "receipt";
     message: string;
   } | null;
   /** Why the key was trusted. */

@@ -1,11 +1,12 @@
 //! The rules of the two example applications. The rest of the verifier knows no plugin by name.
 
+mod ballot;
 mod holding;
 mod published;
 
 use serde_json::Value;
 
-pub use self::{holding::Holding, published::Published};
+pub use self::{ballot::BallotTerms, holding::Holding, published::Published};
 use crate::comparison::ComparisonFailure;
 use crate::{Expectation, KnownPlugin, PublicValue};
 
@@ -67,12 +68,13 @@ impl Application {
         expect: &[Expectation],
     ) -> bool {
         let expects = |name: &str| expect.iter().any(|it| it.name == name);
-        expects(self.measure()) && expects("root") && !holding::has_assets(inputs)
+        let has_scope = self != Self::Member || expects("scope");
+        expects(self.measure()) && expects("root") && has_scope && !holding::has_assets(inputs)
     }
 }
 
 impl KnownPlugin {
-    /// Whether its proofs hide their sender. Their files should have no receipt, which names the node and the time.
+    /// Whether its proofs hide their sender. Their files must have no receipt, which names the task and the time.
     #[must_use]
     pub fn is_anonymous(&self) -> bool {
         Application::of_plugin(&self.name) == Some(Application::Member)

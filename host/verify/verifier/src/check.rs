@@ -11,13 +11,11 @@ use crate::comparison::{Comparison, ComparisonFailure};
 use crate::error::quoted;
 use crate::limits::WORK_DEFAULT;
 use crate::public_inputs::PublicInputs;
+use crate::verdict::UNKNOWN_KEY;
 use crate::{
     About, CeremonyUsed, Error, Options, Outcome, Parameters, Publication, Reason, ReasonCode,
     Recipient, Trust, Verdict, known, reading, receipt, work,
 };
-
-const UNKNOWN_KEY: &str = "the key is unknown, and a circuit of the sender's choice can show any value that you \
-                           expect: name the key that you trust";
 
 /// What a proof system is asked.
 pub(crate) struct Statement<'a> {
@@ -54,7 +52,7 @@ pub fn verify(
     verify_with(file, recipient, &Options::default(), parameters)
 }
 
-/// As [`verify`], with a published list or group, or another limit on the work.
+/// As [`verify`], with a published file, a key of the recipient's own, or another limit on the work.
 ///
 /// # Errors
 /// As [`verify`].
@@ -91,6 +89,7 @@ pub fn verify_with(
     let trust = match (&found.key_digest, &recipient.key, known) {
         (Some(_), Some(_), _) => Trust::Named,
         (_, _, Some(_)) => Trust::FirstParty,
+        (Some(key), ..) if options.own_key.as_ref() == Some(key) => Trust::Own,
         _ => Trust::None,
     };
     let presentation = known.map_or(&file.presentation, |(plugin, _)| &plugin.presentation);
@@ -118,8 +117,11 @@ pub fn verify_with(
     let holds = checked.is_ok();
     let is_verified = holds && trust != Trust::None;
     let expects = !recipient.expect.is_empty() || options.published.is_some();
-    let unmet =
-        (expects && !is_verified).then(|| Reason::new(ReasonCode::Expectation, UNKNOWN_KEY));
+    let code = match expects {
+        true => ReasonCode::Expectation,
+        false => ReasonCode::UnknownKey,
+    };
+    let unmet = (!is_verified).then(|| Reason::new(code, UNKNOWN_KEY));
     let about = |plugin: &str, params: Option<&Value>, how: &Presentation| {
         let claims = inputs.iter().filter(|_| holds).filter_map(|input| {
             let own = attached_claim.map(|template| template(input));
@@ -162,7 +164,10 @@ fn difference(
     recipient: &Recipient,
     options: &Options,
 ) -> Result<Option<Reason>, Error> {
-    let published = options.published.iter().try_for_each(|it| it.check(proof));
+    let published = options
+        .published
+        .iter()
+        .try_for_each(|it| it.check(proof, &recipient.expect));
     match published.and_then(|()| proof.check(&recipient.expect)) {
         Ok(()) => Ok(None),
         Err(ComparisonFailure::Differs(message)) => {

@@ -23,7 +23,7 @@ mod recipient;
 mod verdict;
 mod work;
 
-pub use applications::{Holding, Published};
+pub use applications::{BallotTerms, Holding, Published};
 pub use aureole_ipa::PastaParams;
 pub use check::{verify, verify_with};
 pub use error::{Cause, Error};

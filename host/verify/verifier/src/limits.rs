@@ -4,5 +4,5 @@
 /// natively it is enough for most circuits that a node takes by default.
 pub const WORK_DEFAULT: u64 = 20;
 
-/// Bytes of a published file: room for thousands of assets.
-pub const PUBLISHED_BYTES_MAX: usize = 1 << 20;
+/// Bytes of a published file: room for a ballot of 100,000 members, also with indentation.
+pub const PUBLISHED_BYTES_MAX: usize = 32 << 20;

@@ -25,10 +25,12 @@ pub struct Recipient {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Options {
-    /// The list or group that the proof must be of.
+    /// The list, group or ballot that the proof must be of.
     pub published: Option<Published>,
     /// Replaces [`WORK_DEFAULT`](crate::limits::WORK_DEFAULT).
     pub max_work: Option<u64>,
+    /// The digest of a key that the recipient has used for proofs of their own. It counts beside the first-party keys.
+    pub own_key: Option<String>,
 }
 
 /// A value that a public input must have, for each input of the proof. As text it is `lo=18`.

@@ -5,12 +5,15 @@ use serde_json::Value;
 
 use crate::Expectation;
 
+pub(crate) const UNKNOWN_KEY: &str = "the key is unknown, and a circuit of the sender's choice can show any value: get \
+                                      the key's digest from the circuit's author, and name it";
+
 /// The result of verifying a file. Its strings may hold the sender's text: show them as text.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Verdict {
     /// Whether the recipient can rely on the proof.
     pub outcome: Outcome,
-    /// Why the proof is invalid, or why an unknown key meets no expectation.
+    /// Why the proof must not be accepted. Only a verified proof has no reason.
     pub reason: Option<Reason>,
     /// Why the key was trusted.
     pub trust: Trust,
@@ -40,7 +43,7 @@ pub struct Verdict {
 pub enum Outcome {
     /// The proof holds under a trusted key.
     Verified,
-    /// The proof holds for a circuit of the sender's choice, which may prove nothing.
+    /// The proof must not be accepted, because the sender chose its circuit, which may prove nothing.
     UnknownKey,
     /// The proof must not be accepted.
     Invalid,
@@ -64,6 +67,8 @@ pub enum Trust {
     Named,
     /// It is the key of a bundled plugin.
     FirstParty,
+    /// It is the recipient's [own key](crate::Options::own_key).
+    Own,
     /// It was not trusted.
     None,
 }
@@ -87,6 +92,8 @@ pub enum ReasonCode {
     KeyDigest,
     /// The key is not the one that the recipient named.
     OtherKey,
+    /// The recipient has not chosen the key.
+    UnknownKey,
     /// A public input has another value than the recipient expects, or its key is unknown.
     Expectation,
     /// The file says that its key was revoked.
@@ -142,10 +149,10 @@ pub struct ReceiptFacts {
 }
 
 impl Verdict {
-    /// Whether the proof holds under its key, trusted or not. With an expectation, the key must be trusted.
+    /// Whether the recipient can rely on the proof. It is never true for an unknown key.
     #[must_use]
     pub fn holds(&self) -> bool {
-        self.outcome != Outcome::Invalid && self.reason.is_none()
+        self.outcome == Outcome::Verified
     }
 
     /// Says which key was trusted. It has no text of the sender.
@@ -156,9 +163,8 @@ impl Verdict {
             (Trust::FirstParty, Some(About { plugin, .. })) => {
                 format!("the key is that of Aureole's own plugin `{plugin}`")
             }
-            _ => "the key is unknown: the proof holds for a circuit of the sender's choice, which may \
-                  prove nothing"
-                .to_owned(),
+            (Trust::Own, _) => "the key is one that you have used for your own proofs".to_owned(),
+            _ => UNKNOWN_KEY.to_owned(),
         }
     }
 }

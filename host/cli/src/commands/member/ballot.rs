@@ -7,15 +7,14 @@ use std::collections::HashSet;
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
-use aureole_ledger::Digest;
 use aureole_member::{MemberPath, Poseidon as _, to_hex};
 use aureole_sdk::{Fp, field_element};
-use num_bigint::BigUint;
+use aureole_verify::BallotTerms;
 use serde::{Deserialize, Serialize};
 
 use crate::files;
 
-const FORMAT: &str = "aureole-ballot-1";
+const FORMAT: &str = BallotTerms::FORMAT;
 
 /// A phone must read the file, which has 138 bytes for each member.
 const MEMBERS_MAX: usize = 100_000;
@@ -25,9 +24,6 @@ const OPTIONS_MAX: usize = 100;
 
 /// Characters of the question or of an option: about a phone's screen.
 const TEXT_CHARS_MAX: usize = 1000;
-
-/// Voters compare the scope, so it is short. Two ballots with one scope still take 2^80 hashes to find.
-const SCOPE_HEX_DIGITS: usize = 40;
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -119,21 +115,15 @@ impl Ballot {
         Ok(())
     }
 
-    /// The scope, in decimal. No hashed text has a line feed, so the lines have only one reading.
     pub(super) fn scope(&self) -> String {
-        let last_index = self.last_index.to_string();
-        let options = self.options.join("\n");
-        let lines = [
-            FORMAT,
-            &self.nonce,
-            &self.root,
-            &last_index,
-            &self.question,
-            &options,
-        ];
-        let digest = Digest::of(lines.join("\n").as_bytes()).to_string();
-        let scope = BigUint::parse_bytes(&digest.as_bytes()[..SCOPE_HEX_DIGITS], 16);
-        scope.unwrap_or_default().to_string()
+        let terms = BallotTerms {
+            nonce: self.nonce.clone(),
+            root: self.root.clone(),
+            last_index: self.last_index,
+            question: self.question.clone(),
+            options: self.options.clone(),
+        };
+        terms.scope()
     }
 
     /// The scope in groups of five digits, for people to compare.

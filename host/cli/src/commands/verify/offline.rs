@@ -9,9 +9,11 @@ use aureole_ir::CheckedCircuit;
 use aureole_proof_file::Bytes;
 use aureole_prover::{LARGE_KEY_CELLS, ParamsDir, key_cells, verifying_bytes};
 use aureole_receipts::Digest;
-use aureole_verify::{Cause, Options, Parameters, PastaParams, Published, ReasonCode, Recipient};
+use aureole_verify::{
+    Cause, Options, Outcome, Parameters, PastaParams, Published, ReasonCode, Recipient,
+};
 
-use super::BundleVerdict;
+use super::{BundleVerdict, UNKNOWN_KEY};
 use crate::arguments::Verify;
 use crate::bundle::{Bundle, Kzg, VERIFYING_KEY, of_each_input};
 use crate::cache::{or_temporary, params_dir};
@@ -19,7 +21,7 @@ use crate::commands::Context;
 #[cfg(feature = "evm")]
 use crate::commands::evm;
 use crate::order::InputOrder;
-use crate::{files, print, progress};
+use crate::{files, own_keys, print, progress};
 
 /// The parameters in this user's cache.
 struct UserParameters {
@@ -34,7 +36,13 @@ pub(super) fn judge(
     options: &Verify,
 ) -> anyhow::Result<Vec<anyhow::Result<BundleVerdict>>> {
     let mut demands = Options::default();
-    demands.published = options.published.as_deref().map(published).transpose()?;
+    let has_scope = options.expect.iter().any(|it| it.name == "scope");
+    let read = |path: &Path| match path.join("ballot.json") {
+        // The folder's other files fit every vote of the group.
+        ballot if !has_scope && ballot.is_file() => published(&ballot),
+        _ => published(path),
+    };
+    demands.published = options.published.as_deref().map(read).transpose()?;
     demands.max_work = Some(options.max_work);
     let each = options.bundles.iter();
     Ok(each
@@ -101,8 +109,12 @@ fn judge_one(
         ceremonies: Vec::new(),
     };
 
+    let mut demands = demands.clone();
+    demands.own_key =
+        Some(file.key_digest.clone()).filter(|key| own_keys::has(&file.plugin, key, &file.proof.0));
+
     let spinner = progress::spinner(context.output, "verifying");
-    let verdict = aureole_verify::verify_with(&file, &recipient, demands, &parameters);
+    let verdict = aureole_verify::verify_with(&file, &recipient, &demands, &parameters);
     spinner.finish_and_clear();
     let mut verdict = match verdict {
         Err(error @ aureole_verify::Error::Key(_)) if reads_stored => {
@@ -127,9 +139,9 @@ fn judge_one(
         ),
         _ => {}
     }
-    if let Some(message) = calldata_fault.filter(|_| verdict.holds()) {
+    if let Some(message) = calldata_fault.filter(|_| verdict.outcome != Outcome::Invalid) {
         let code = ReasonCode::Proof;
-        verdict.outcome = aureole_verify::Outcome::Invalid;
+        verdict.outcome = Outcome::Invalid;
         verdict.reason = Some(aureole_verify::Reason { code, message });
     }
 
@@ -152,7 +164,10 @@ fn judge_one(
     Ok(BundleVerdict {
         valid: verdict.holds(),
         revoked,
-        reason: reason.map(|reason| reason.message.clone()),
+        reason: match verdict.outcome {
+            Outcome::UnknownKey => Some(UNKNOWN_KEY.to_owned()),
+            _ => reason.map(|reason| reason.message.clone()),
+        },
         forgeable: reason.is_some_and(|reason| reason.code == ReasonCode::Forgeable),
         trusted_ceremony: unknown.map(|ceremony| ceremony.name.clone()),
         plugin: None,

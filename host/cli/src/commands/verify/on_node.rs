@@ -2,6 +2,7 @@
 //!
 //! A bundle names its circuit by digest, a node by id. So the node's circuit is looked up by the
 //! bundle's plugin name and parameters, or by `--circuit`. Its bytes must equal those in the bundle.
+//! A sender can name any plugin that the user's tenant sees, so the user must have chosen the key here too.
 
 use std::collections::{BTreeMap, btree_map::Entry};
 use std::path::Path;
@@ -13,13 +14,15 @@ use aureole_client::rest::{
     VerifyRequest,
 };
 use aureole_receipts::Digest;
+use aureole_worker_engine::together;
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 
-use super::{BundleVerdict, check_key};
+use super::{BundleVerdict, UNKNOWN_KEY, check_key};
 use crate::arguments::Verify;
 use crate::bundle::{Bundle, Manifest, of_each_input};
 use crate::commands::{Context, circuit};
 use crate::order::InputOrder;
+use crate::own_keys::{self, PluginKey};
 use crate::progress;
 
 /// What is asked of the node, by circuit: the places of the bundles, and their proofs.
@@ -51,6 +54,7 @@ pub(super) async fn judge(
             verdict.context("the node returned fewer verdicts than proofs were sent")??;
         Ok(BundleVerdict {
             valid: verdict.valid && known.reason.is_none(),
+            has_unknown_key: verdict.valid && known.has_unknown_key,
             revoked: verdict.revoked,
             reason: verdict.reason.or(known.reason),
             trusted_ceremony: verdict.trusted_ceremony,
@@ -96,8 +100,14 @@ async fn prepare(
         public_inputs: public_inputs(manifest),
         proof: BASE64_STANDARD.encode(&bundle.proof),
     };
+    let has_unknown_key = options.key.is_none()
+        && !is_chosen(circuit, &bundle)
+        && !is_named(context, options, circuit).await;
+    let unknown = has_unknown_key
+        .then(|| format!("{UNKNOWN_KEY}, or give the id of the node's circuit with --circuit"));
     let known = BundleVerdict {
-        reason: bundle.calldata_fault()?,
+        reason: bundle.calldata_fault()?.or(unknown),
+        has_unknown_key,
         forgeable: circuit.is_forgeable(),
         plugin: circuit.plugin.clone(),
         order: InputOrder::of_view(circuit),
@@ -110,6 +120,30 @@ async fn prepare(
     Ok((circuit.id.clone(), claim, known))
 }
 
+/// Whether `--circuit` chooses this key. A plugin's name stands for its default parameters, because others come from
+/// the bundle. A first-party name stands for Aureole's own plugin.
+async fn is_named(context: &Context, options: &Verify, found: &Circuit) -> bool {
+    match options.circuit.as_deref() {
+        Some(id) if id.starts_with("cir_") => true,
+        Some(plugin) if !own_keys::has_first_party_name(plugin) => {
+            let default = circuit::ready_for(context, plugin, None).await;
+            default.is_ok_and(|it| it.key_digest == found.key_digest)
+        }
+        _ => false,
+    }
+}
+
+/// Whether the node's circuit, which is the bundle's too, is first-party or one of the user's own.
+fn is_chosen(circuit: &Circuit, bundle: &Bundle) -> bool {
+    let key = PluginKey {
+        plugin: circuit.plugin.as_deref().unwrap_or_default(),
+        component_digest: &circuit.component,
+        circuit_digest: &Digest::of(together::split(&bundle.circuit).1).to_string(),
+        key_digest: &bundle.manifest.key_digest,
+    };
+    key.is_first_party() || own_keys::has(key.plugin, key.key_digest, &bundle.proof)
+}
+
 /// The verdicts by the places of the bundles.
 async fn ask(
     client: &Client,
@@ -117,22 +151,22 @@ async fn ask(
 ) -> anyhow::Result<BTreeMap<usize, anyhow::Result<Verdict>>> {
     let mut verdicts = BTreeMap::new();
     for (circuit, claims) in claims {
-        for together in claims.chunks(BATCH_PROOFS_MAX as usize) {
-            if together.len() > 1 {
+        for batch in claims.chunks(BATCH_PROOFS_MAX as usize) {
+            if batch.len() > 1 {
                 let request = VerifyBatchRequest {
                     circuit: circuit.clone(),
-                    proofs: together.iter().map(|(_, claim)| claim.clone()).collect(),
+                    proofs: batch.iter().map(|(_, claim)| claim.clone()).collect(),
                 };
                 // The node refuses a whole batch for one malformed claim. Each then goes alone.
                 if let Ok(told) =
                     of_bundle(client.verify_batch(&request).await.map_err(Into::into))?
                 {
-                    let places = together.iter().map(|(place, _)| *place);
+                    let places = batch.iter().map(|(place, _)| *place);
                     verdicts.extend(places.zip(told.verdicts.into_iter().map(Ok)));
                     continue;
                 }
             }
-            for (place, claim) in together {
+            for (place, claim) in batch {
                 let request = VerifyRequest {
                     circuit: circuit.clone(),
                     public_inputs: claim.public_inputs.clone(),

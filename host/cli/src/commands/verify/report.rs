@@ -6,13 +6,6 @@ use aureole_verify::{About, Publication, Trust, Verdict};
 
 use crate::print;
 
-/// Says that the key was compared with nothing, if it was not.
-pub(super) fn unknown_key(verdict: &Verdict) -> Option<String> {
-    let sentence = verdict.trust_sentence();
-    (verdict.trust == Trust::None)
-        .then(|| format!("{sentence}; name the key that you trust with --key"))
-}
-
 /// Says whether the proof is of the published list or group: a label and a sentence.
 pub(super) fn publication(verdict: &Verdict) -> Option<(&'static str, &'static str)> {
     Some(match verdict.published? {
@@ -26,9 +19,9 @@ pub(super) fn publication(verdict: &Verdict) -> Option<(&'static str, &'static s
 
 /// The lines below `valid`.
 pub(super) fn facts(verdict: &Verdict) {
-    match unknown_key(verdict) {
-        Some(warning) => fact("warning", warning),
-        None => fact("trusted", verdict.trust_sentence()),
+    fact("trusted", verdict.trust_sentence());
+    if verdict.trust == Trust::Own {
+        fact("note", "other recipients need --key with the digest below");
     }
     if let Some((label, text)) = publication(verdict) {
         fact(label, text);

@@ -5,18 +5,19 @@ use std::str::FromStr;
 
 use serde::Deserialize;
 
-use super::Application;
+use super::{Application, BallotTerms};
 use crate::comparison::{Comparison, ComparisonFailure, shown};
 use crate::error::quoted;
 use crate::limits::PUBLISHED_BYTES_MAX;
-use crate::{Error, PublicValue, reading};
+use crate::{Error, Expectation, PublicValue, reading};
 
-/// A list's `published.json`, or any file of a group's folder. Parse it from the file's text.
+/// A list's `published.json`, a `ballot.json`, or another file of a group's folder. Parse it from the file's text.
 #[derive(Clone, Debug)]
 pub struct Published {
     application: Application,
     date: Option<String>,
     trees: Vec<Tree>,
+    ballot: Option<BallotTerms>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
@@ -30,6 +31,7 @@ struct Tree {
 #[derive(Deserialize)]
 #[serde(expecting = "an object")]
 struct Document {
+    format: Option<String>,
     root: Option<String>,
     total: Option<String>,
     last_index: Option<u32>,
@@ -39,8 +41,12 @@ struct Document {
 }
 
 impl Published {
-    /// Checks that each input is of the published list or group.
-    pub(crate) fn check(&self, proof: &Comparison<'_>) -> Result<(), ComparisonFailure> {
+    /// Checks that each input is of the published list, group or ballot.
+    pub(crate) fn check(
+        &self,
+        proof: &Comparison<'_>,
+        expect: &[Expectation],
+    ) -> Result<(), ComparisonFailure> {
         // `lean-imt` has a root too, and needs no member's secret.
         if let Some(plugin) = proof
             .plugin
@@ -53,7 +59,17 @@ impl Published {
         proof
             .inputs
             .iter()
-            .try_for_each(|input| self.check_input(proof, input))
+            .try_for_each(|input| self.check_input(proof, input))?;
+        // A group votes many times, and its root is the same each time.
+        let has_scope = self.ballot.is_some() || expect.iter().any(|it| it.name == "scope");
+        match self.application == Application::Member && !has_scope {
+            true => Err(ComparisonFailure::Unreadable(
+                "the published file names a group, but no vote: give the vote's ballot.json, or add the expectation \
+                 scope=NUMBER"
+                    .to_owned(),
+            )),
+            false => Ok(()),
+        }
     }
 
     fn check_input(
@@ -76,21 +92,38 @@ impl Published {
         let tree = tree.ok_or_else(|| differs("asset"))?;
         let source = "the published file has";
         proof.compare(input, self.application.measure(), &tree.measure, source)?;
-        proof.compare(input, "root", &tree.root, source)
+        proof.compare(input, "root", &tree.root, source)?;
+        let Some(ballot) = &self.ballot else {
+            return Ok(());
+        };
+        proof.compare(input, "scope", &ballot.scope(), "the ballot has")?;
+        let mut options = (1..=ballot.options.len()).map(|it| it.to_string());
+        match options.any(|it| proof.compare(input, "message", &it, source).is_ok()) {
+            true => Ok(()),
+            false => Err(ComparisonFailure::Differs(format!(
+                "the ballot has no option {}",
+                shown(input, "message").unwrap_or_default()
+            ))),
+        }
     }
 
     fn read(text: &str) -> Result<Self, String> {
         if text.len() > PUBLISHED_BYTES_MAX {
             return Err(format!("it has more than {PUBLISHED_BYTES_MAX} bytes"));
         }
-        let document = serde_json::from_str(text.trim_start_matches('\u{feff}'));
+        let text = text.trim_start_matches('\u{feff}');
+        let malformed = |error: serde_json::Error| quoted(&error.to_string());
         let Document {
+            format,
             root,
             total,
             last_index,
             date,
             assets,
-        } = document.map_err(|error| quoted(&error.to_string()))?;
+        } = serde_json::from_str(text).map_err(malformed)?;
+        let is_ballot = format.as_deref() == Some(BallotTerms::FORMAT);
+        let ballot = is_ballot.then(|| serde_json::from_str(text));
+        let ballot = ballot.transpose().map_err(malformed)?;
         // With two totals for one asset, a custodian could split its customers.
         let names = assets
             .iter()
@@ -120,6 +153,7 @@ impl Published {
             application,
             date,
             trees,
+            ballot,
         })
     }
 }
@@ -130,7 +164,7 @@ impl FromStr for Published {
     fn from_str(text: &str) -> Result<Self, Error> {
         Self::read(text).map_err(|fault| {
             Error::Recipient(format!(
-                "the published file cannot be read: {fault}; give a list's published.json, or a file of a group's folder"
+                "the published file cannot be read: {fault}; give a list's published.json, a ballot.json, or a file of a group's folder"
             ))
         })
     }

@@ -12,8 +12,8 @@ use crate::commands::Context;
 use crate::commands::recorded::Recorded;
 use crate::host::{Host, failure, refused};
 use crate::order::InputOrder;
-use crate::print;
 use crate::workbench::Purpose;
+use crate::{own_keys, print};
 
 /// What is shown of a counterexample.
 #[derive(Debug, Args)]
@@ -96,7 +96,14 @@ impl Evidence {
             file: None,
         };
         bundle.write(folder)?;
-        let (shown, claim) = (folder.display(), print::foreign(forgery.claim()));
+        let Manifest {
+            plugin, key_digest, ..
+        } = &bundle.manifest;
+        let shown = match own_keys::note_forgery(plugin, key_digest, &bundle.proof) {
+            Ok(()) => folder.display().to_string(),
+            Err(_) => format!("{} --key {key_digest}", folder.display()),
+        };
+        let claim = print::foreign(forgery.claim());
         print::remark(format_args!(
             "wrote a forged proof: `aureole verify {shown}` shows that {claim}"
         ));
