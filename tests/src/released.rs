@@ -1,6 +1,6 @@
 //! Helpers that check compatibility with released versions.
 //!
-//! `tests/released/` has a folder for each release: what its program wrote, and its interfaces as documents.
+//! `tests/released/` has a folder for each release: what its program wrote. The newest one's interfaces are there too.
 //! `src/bin/released.rs` makes one; `tests/released/` holds every one of them against this build.
 //!
 //! - [`Caller::remember`] fills a node or cluster, [`Caller::everything`] reads it back as a document.
@@ -10,6 +10,7 @@
 //! - [`record_sealed`] and [`SealedNode`] cover sealed tasks, claims and the Poseidon transcript.
 //! - [`Caller::record_applied`] and [`Caller::apply`] cover the file of `aureole apply`, and spare circuits.
 //! - [`record_ballot`] and [`check_ballot`] cover a vote's files.
+//! - [`record_revocations`] and [`revocations`] cover revoked certificates and join tokens.
 //! - [`lost()`] is the one comparison: everything in the old document is still in the new one.
 
 mod applied;
@@ -24,7 +25,7 @@ mod lost;
 mod openapi;
 mod outline;
 mod output;
-mod respelled;
+mod revoked;
 mod sealed;
 mod stored;
 mod story;
@@ -37,7 +38,7 @@ pub use interfaces::{Interfaces, of_program, of_sources};
 pub use kept::{LocalPaths, ReleasedData, releases};
 pub use lost::lost;
 pub use output::of_node;
-pub use respelled::respelled;
+pub use revoked::{record_revocations, revocations};
 pub use sealed::{SealedNode, record_sealed};
 pub use stored::{check_stored, record_stored};
 pub use story::{RECEIVER, TENANT, WEBHOOKS};

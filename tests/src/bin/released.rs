@@ -11,7 +11,7 @@ use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout};
 use aureole_tests::released::{
     Caller, LocalPaths, ReleasedData, WEBHOOKS, import_ceremony, of_node, of_program, of_sources,
-    record_ballot, record_components, record_sealed, record_stored,
+    record_ballot, record_components, record_revocations, record_sealed, record_stored, releases,
 };
 use aureole_tests::{KEY, Node, Options, binary, params_dir};
 
@@ -29,7 +29,7 @@ async fn main() -> anyhow::Result<()> {
     let mut arguments = std::env::args().skip(1);
     let out = arguments.next().map(PathBuf::from);
     let out = out.context("name a folder of tests/released/, and then the archives to record")?;
-    fs::create_dir_all(out.join("interfaces"))?;
+    fs::create_dir_all(&out)?;
     for name in arguments {
         let file = out.join(format!("{name}.tar.xz"));
         match name.as_str() {
@@ -51,9 +51,23 @@ async fn main() -> anyhow::Result<()> {
                 })
                 .await?
             }
-            "cluster" => cluster(&file).await?,
+            "cluster" => {
+                let postgres = Postgres::start()?;
+                let archive = Some(postgres.database()?);
+                cluster(&file, archive, async |cluster, admin, kept| {
+                    import_ceremony(&cluster.server("c1")?.data_dir().join("params"))?;
+                    admin.prove_for_ethereum(kept).await
+                })
+                .await?
+            }
+            "revoked" => {
+                cluster(&file, None, async |cluster, _, kept| {
+                    record_revocations(cluster, kept)
+                })
+                .await?
+            }
             _ => bail!(
-                "unknown archive `{name}`: give components, ballot, store, sealed, node, applied or cluster"
+                "unknown archive `{name}`: give components, ballot, store, sealed, node, applied, cluster or revoked"
             ),
         }
     }
@@ -67,7 +81,7 @@ async fn main() -> anyhow::Result<()> {
             let indentation = line.len() - line.trim_start().len();
             text.extend(line.chars().skip(indentation / 2).chain(['\n']));
         }
-        fs::write(out.join(format!("interfaces/{name}.json")), text)?;
+        fs::write(releases().join(format!("interfaces/{name}.json")), text)?;
     }
     Ok(())
 }
@@ -122,26 +136,30 @@ async fn node(
     kept.pack(out)
 }
 
-/// Writes the data of three coordinators with an archive in PostgreSQL.
-async fn cluster(out: &Path) -> anyhow::Result<()> {
+/// Writes the data of three coordinators, with or without an archive in PostgreSQL. `more` adds to it.
+async fn cluster(
+    out: &Path,
+    archive: Option<String>,
+    more: impl AsyncFn(&Cluster, &Caller, &Path) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
     let kept = ReleasedData::new().await?;
-    let postgres = Postgres::start()?;
-    let archive = postgres.database()?;
+    let section = archive.as_ref().map_or_else(String::new, |url| {
+        format!("[archive]\nurl = \"{url}\"\nledger_tasks = 5\n")
+    });
     let layout = Layout {
         workers: 1,
         lasting: true,
         own_ceremony: true,
-        services: format!("[archive]\nurl = \"{archive}\"\nledger_tasks = 5\n{WEBHOOKS}"),
+        services: section + WEBHOOKS,
         ..Layout::default()
     };
     let mut cluster = Cluster::start(layout).await?;
-    import_ceremony(&cluster.server("c1")?.data_dir().join("params"))?;
     let admin = Caller {
         url: cluster.url("c1")?.to_owned(),
         key: KEY.to_owned(),
     };
     let secrets = admin.remember().await?;
-    admin.prove_for_ethereum(kept.path()).await?;
+    more(&cluster, &admin, kept.path()).await?;
     let mut folders = Vec::new();
     for name in cluster.coordinators() {
         let folder = cluster.server(&name)?.data_dir();
@@ -160,11 +178,11 @@ async fn cluster(out: &Path) -> anyhow::Result<()> {
     folders
         .iter()
         .try_for_each(|(_, folder)| something_waits(folder))?;
-    kept.back_up(&folders, Some(&archive))?;
+    kept.back_up(&folders, archive.as_deref())?;
     let places = LocalPaths {
         folder: cluster.folder().to_owned(),
         params: params_dir()?,
-        archive: Some(archive),
+        archive,
     };
     let copied = Command::new("cp")
         .arg("-a")

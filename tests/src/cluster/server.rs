@@ -29,7 +29,7 @@ pub struct Server {
     /// Its host, when the cluster has a net.
     pub(super) host: Option<u8>,
     /// Its address among the coordinators, when it is one.
-    pub(super) internal: Option<String>,
+    pub(crate) internal: Option<String>,
     /// Its REST address, when it has one.
     pub(super) url: Option<String>,
     /// Where it tells its figures, when it does.

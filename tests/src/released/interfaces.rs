@@ -34,10 +34,8 @@ pub fn of_sources(root: &Path) -> anyhow::Result<Interfaces> {
         }
         Ok(packages.into())
     };
-    let mut types = text("host/client/typescript/aureole.d.mts")?;
-    if types.contains("export * from \"./types.mjs\"") {
-        types.push_str(&text("host/client/typescript/types.d.mts")?);
-    }
+    let types = text("host/client/typescript/aureole.d.mts")?
+        + &text("host/client/typescript/types.d.mts")?;
     let document = serde_json::from_str(&text("host/api/openapi.json")?)?;
     Ok(BTreeMap::from([
         ("rest", openapi::read(&document)?),
@@ -72,13 +70,8 @@ pub fn of_program(program: &Path) -> anyhow::Result<Interfaces> {
     ]))
 }
 
-/// The Python client: one module in the first releases, later a package. Of the package's private
-/// modules, only those count whose declarations it exports.
+/// Of the Python client's private modules, only those count whose declarations it exports.
 fn python(folder: &Path) -> anyhow::Result<Value> {
-    let module = folder.join("aureole.py");
-    if module.is_file() {
-        return Ok(outline::python(&read(&module)?));
-    }
     let mut all = Map::new();
     for name in ["_sync/client", "_async/client", "_webhooks", "errors"] {
         let source = read(&folder.join(format!("aureole/{name}.py")))?;

@@ -1,5 +1,5 @@
 //! Sources in outline: declarations as text, nested as their braces are. It reads TypeScript, WIT and
-//! protobuf well enough to see what a change took away. `cargo xtask semver` checks Rust.
+//! protobuf well enough to see what a change took away.
 
 use serde_json::{Map, Value, json};
 
@@ -133,7 +133,7 @@ fn parameters_of(text: &str) -> Value {
 }
 
 /// Cuts at a character outside all brackets.
-pub(super) fn split(text: &str, at: char) -> Vec<String> {
+fn split(text: &str, at: char) -> Vec<String> {
     let (mut parts, mut part, mut depth) = (Vec::new(), String::new(), 0_i32);
     for each in text.chars() {
         match each {

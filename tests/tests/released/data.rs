@@ -15,7 +15,7 @@ use aureole_tests::cluster::{Cluster, Layout, Recorded};
 use aureole_tests::linear::History;
 use aureole_tests::released::{
     Caller, LocalPaths, RECEIVER, ReleasedData, SealedNode, TENANT, check_ballot, check_components,
-    check_stored, lost, releases,
+    check_stored, lost, releases, revocations,
 };
 use aureole_tests::{
     Native, Node, Options, PATIENCE, Receiver, cli, eventually, params_dir, preimage_input,
@@ -23,8 +23,6 @@ use aureole_tests::{
 };
 use aureole_webhooks::{SigningKey, verify};
 use serde_json::{Map, Value, json};
-
-use crate::nothing;
 
 /// A module of tests for a release, with one test for each of its archives.
 macro_rules! release {
@@ -46,6 +44,7 @@ release!(of_f00ce4e5: sealed_tasks_and_claims_open_and_midnight_gets_a_proof);
 release!(of_108a77f7: a_node_opens_and_its_file_of_apply_still_applies);
 release!(of_8a44db60: a_node_opens_and_a_tenant_gets_its_proof_back, a_vote_goes_on);
 release!(of_f8e5762a: a_node_opens_and_a_tenant_gets_its_proof_back, its_audit_file_still_accepts);
+release!(of_391c729e: a_cluster_without_a_database_opens_and_keeps_its_revocations);
 
 async fn its_audit_file_still_accepts(release: &Path) -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
@@ -169,14 +168,28 @@ async fn a_cluster_opens(release: &Path) -> anyhow::Result<()> {
     let kept = ReleasedData::open(&release.join("cluster.tar.xz")).await?;
     let postgres = Postgres::start()?;
     let archive = postgres.database()?;
+    reopened_cluster(&kept, Some(&archive)).await.map(drop)
+}
+
+async fn a_cluster_without_a_database_opens_and_keeps_its_revocations(
+    release: &Path,
+) -> anyhow::Result<()> {
+    let kept = ReleasedData::open(&release.join("revoked.tar.xz")).await?;
+    let cluster = reopened_cluster(&kept, None).await?;
+    let (before, now) = (kept.document("revoked.json")?, revocations(&cluster)?);
+    assert_eq!(lost(&before, &now), [""; 0]);
+    Ok(())
+}
+
+/// Starts this build on a released cluster's data, and checks that all of it is there.
+async fn reopened_cluster(kept: &ReleasedData, archive: Option<&str>) -> anyhow::Result<Cluster> {
     let layout = Layout {
         workers: 1,
         lasting: true,
         ..Layout::default()
     };
-    let mut cluster =
-        Cluster::start_over(layout, |folder| put_back(&kept, folder, &archive)).await?;
-    all_is_there(&kept, cluster.url("c2")?).await?;
+    let mut cluster = Cluster::start_over(layout, |folder| put_back(kept, folder, archive)).await?;
+    all_is_there(kept, cluster.url("c2")?).await?;
     let nobody = Recorded {
         history: History::default(),
         acknowledged: BTreeMap::new(),
@@ -186,14 +199,14 @@ async fn a_cluster_opens(release: &Path) -> anyhow::Result<()> {
     };
     // The coordinators agree, and each has the whole log of proofs.
     cluster.audit(&nobody).await?.holds()?;
-    Ok(())
+    Ok(cluster)
 }
 
 /// Puts a cluster into a folder, as an operator does who moves it, with fresh certificates for those that live for
 /// a year only.
-fn put_back(kept: &ReleasedData, folder: &Path, archive: &str) -> anyhow::Result<()> {
+fn put_back(kept: &ReleasedData, folder: &Path, archive: Option<&str>) -> anyhow::Result<()> {
     let back = folder.join("back");
-    kept.put_back(&back, Some(archive))?;
+    kept.put_back(&back, archive)?;
     for coordinator in back.read_dir()? {
         let coordinator = coordinator?;
         let data = folder.join(coordinator.file_name()).join("data");
@@ -209,7 +222,7 @@ fn put_back(kept: &ReleasedData, folder: &Path, archive: &str) -> anyhow::Result
     let places = LocalPaths {
         folder: folder.to_owned(),
         params: params_dir()?,
-        archive: Some(archive.to_owned()),
+        archive: archive.map(str::to_owned),
     };
     for name in ["c1", "c2", "c3", "w1"] {
         let config = fs::read_to_string(kept.path().join(format!("{name}.toml")))?;
@@ -250,7 +263,8 @@ async fn all_is_there(kept: &ReleasedData, url: &str) -> anyhow::Result<()> {
     what_waited_is_proved(&admin, &facts["waiting"]).await?;
     for (name, caller) in [("admin", &admin), (TENANT, &acme)] {
         let (before, now) = (&facts["seen"][name], caller.everything()?);
-        nothing(&lost(before, &now)).with_context(|| format!("what {name} sees"))?;
+        let gone = lost(before, &now).join("\n  ");
+        ensure!(gone.is_empty(), "{name} no longer sees:\n  {gone}");
         // What a new node gets by itself is not for one that has its own.
         let plugins = |seen: &Value| seen["plugins"].as_object().map(Map::len);
         ensure!(plugins(&now) == plugins(before), "plugins were added");

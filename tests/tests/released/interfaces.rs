@@ -1,30 +1,28 @@
-//! Every interface that was released is still there: a change may add to it.
+//! No interface of the newest release breaks unnoticed. Additions pass.
 
 use std::fs;
 use std::path::Path;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use aureole_tests::binary;
-use aureole_tests::released::{Interfaces, lost, of_node, of_program, of_sources, respelled};
+use aureole_tests::released::{Interfaces, lost, of_node, of_program, of_sources, releases};
 
-use crate::{each, nothing};
-
-/// Holds interfaces of this build against those of every release.
+/// Compares interfaces of this build with the recorded ones.
 fn all_stay(now: &Interfaces) -> anyhow::Result<()> {
     let mut gone = Vec::new();
-    for release in each()? {
-        for (name, now) in now {
-            let file = release.join(format!("interfaces/{name}.json"));
-            let old = fs::read(&file).with_context(|| file.display().to_string())?;
-            let old = serde_json::from_slice(&old)?;
-            let now = match *name {
-                "client-python" | "client-typescript" => &respelled(&old, now),
-                _ => now,
-            };
-            gone.extend(lost(&old, now).iter().map(|lost| format!("{name}: {lost}")));
-        }
+    for (name, now) in now {
+        let file = releases().join(format!("interfaces/{name}.json"));
+        let old = fs::read(&file).with_context(|| file.display().to_string())?;
+        let old = serde_json::from_slice(&old)?;
+        gone.extend(lost(&old, now).iter().map(|lost| format!("{name}: {lost}")));
     }
-    nothing(&gone)
+    ensure!(
+        gone.is_empty(),
+        "these parts of released interfaces are gone or narrower:\n  {}\nIf users gain by that, write the step to take \
+         into CHANGELOG.md, and make the same change in tests/released/interfaces.",
+        gone.join("\n  ")
+    );
+    Ok(())
 }
 
 #[test]
