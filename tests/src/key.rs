@@ -1,7 +1,7 @@
 //! The one key of all nodes under test: the administrator's first.
 
-use aureole_client::Client;
 use aureole_client::rest::{KeyRequest, NewKey, Role, TenantRequest};
+use aureole_client::{Client, Retries};
 
 /// Opens every node of the testkit, and none that is not.
 pub const KEY: &str = "aur_7e57000000000000_7e577e577e577e577e577e577e577e577e577e57";
@@ -14,7 +14,9 @@ pub const ACCESS: &str = "[access]\nbootstrap_key = \"aur_7e57000000000000:ea8e1
 /// # Errors
 /// When the URL is invalid.
 pub fn client(url: &str) -> anyhow::Result<Client> {
-    Ok(Client::new(url)?.with_key(KEY))
+    // A cluster in network namespaces has addresses beyond loopback.
+    let builder = Client::builder(url).plain_http(true).retries(Retries::NONE);
+    Ok(builder.key(KEY).build()?)
 }
 
 /// Makes a tenant, where it is not there yet, and a key of it.

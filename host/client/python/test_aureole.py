@@ -422,7 +422,7 @@ class Line(unittest.TestCase):
                 Aureole(url.replace("127.0.0.1", host), key="aur_k", retries=0).plugins()
             self.assertEqual((len(heads), carried), (2, []))
             # Another machine may be reached by it alone.
-            Aureole("http://node.example", key="aur_k", retries=0).plugins()
+            Aureole("http://node.example", key="aur_k", retries=0, plain_http=True).plugins()
         self.assertTrue(carried[0].startswith("GET http://node.example/api/v1/plugins "), carried)
 
     def test_only_an_address_of_a_node_is_taken(self):

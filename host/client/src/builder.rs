@@ -11,6 +11,7 @@ pub struct Builder {
     base: String,
     key: Option<String>,
     authorities: Option<Vec<u8>>,
+    plain_http: bool,
     patience: Option<Duration>,
     retries: Retries,
     start_wait: Duration,
@@ -24,6 +25,7 @@ impl Builder {
             base: base.to_owned(),
             key: None,
             authorities: None,
+            plain_http: false,
             patience: None,
             retries: Retries::default(),
             start_wait: Duration::ZERO,
@@ -41,6 +43,13 @@ impl Builder {
     /// `AUREOLE_CA_FILE` names, else in that of `SSL_CERT_FILE`, else those of this machine.
     pub fn authorities(mut self, pem: impl Into<Vec<u8>>) -> Self {
         self.authorities = Some(pem.into());
+        self
+    }
+
+    /// Whether the key may go over `http://` to another machine, as inside a service mesh. Default: only if
+    /// `AUREOLE_PLAIN_HTTP` lists the node's `HOST:PORT`.
+    pub const fn plain_http(mut self, allowed: bool) -> Self {
+        self.plain_http = allowed;
         self
     }
 
@@ -69,7 +78,7 @@ impl Builder {
     /// # Errors
     /// [`Error::Address`] when the text is not the address of a node, [`Error::Key`] when the key
     /// has invalid characters or is another kind of secret, [`Error::Authorities`] when the given authorities contain no
-    /// certificate.
+    /// certificate, [`Error::PlainHttp`] when the key would cross the network without TLS.
     pub fn build(self) -> Result<Client, Error> {
         let mut http = Http::new(&self.base, self.authorities.as_deref())?;
         if let Some(key) = self.key.as_deref().map(str::trim) {
@@ -79,6 +88,10 @@ impl Builder {
             }
             http.set_key(key);
         }
+        if self.plain_http {
+            http.allow_plain_http();
+        }
+        http.check_key_is_protected()?;
         if let Some(patience) = self.patience {
             http.set_patience(patience);
         }

@@ -8,7 +8,8 @@ use reqwest::{Method, RequestBuilder, Response, StatusCode, redirect};
 use tokio::fs::File;
 use tokio::io::AsyncWriteExt as _;
 
-use crate::{is_loopback, trust::tls};
+use crate::plain_http::{PLAIN_HTTP, host_and_port, is_loopback, may_carry_credentials};
+use crate::trust;
 
 /// How long a server may send nothing.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
@@ -73,7 +74,7 @@ pub fn http_client(url: &str, silence_max: Duration) -> io::Result<reqwest::Clie
         .redirect(redirect::Policy::none())
         .connect_timeout(silence_max)
         .read_timeout(silence_max)
-        .tls_backend_preconfigured(tls(true, None).map_err(io::Error::other)?)
+        .tls_backend_preconfigured(trust::of_machine().map_err(io::Error::other)?)
         .user_agent(concat!("aureole-client/", env!("CARGO_PKG_VERSION")));
     if is_loopback(url) {
         client = client.no_proxy();
@@ -84,7 +85,7 @@ pub fn http_client(url: &str, silence_max: Duration) -> io::Result<reqwest::Clie
 /// Sends a request of [`http_client`], and follows redirects. Only the first origin gets the credentials: reqwest would
 /// send them to another host that redirects to itself. It is only for the program `aureole`.
 ///
-/// A redirect that cannot be followed is an error of the kind `InvalidData`.
+/// A redirect that cannot be followed, or a password without TLS, is an error of the kind `InvalidData`.
 #[doc(hidden)]
 pub async fn follow(request: RequestBuilder) -> io::Result<Response> {
     let refused = |why: &str| {
@@ -95,6 +96,13 @@ pub async fn follow(request: RequestBuilder) -> io::Result<Response> {
     };
     let (client, request) = request.build_split();
     let mut request = request.map_err(failed)?;
+    if request.headers().contains_key(AUTHORIZATION) && !may_carry_credentials(request.url()) {
+        let host = host_and_port(request.url());
+        let advice = format!(
+            "your password was not sent, because http://{host} has no TLS: use https://, or set {PLAIN_HTTP}={host}"
+        );
+        return Err(io::Error::new(io::ErrorKind::InvalidData, advice));
+    }
     let origin = request.url().origin();
     for _ in 0..=REDIRECTS_MAX {
         let copy = request.try_clone();

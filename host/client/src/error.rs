@@ -56,6 +56,15 @@ pub enum Error {
         "the API key has invalid characters, or is another kind of secret such as a signing key"
     )]
     Key,
+    /// The key would cross the network without TLS, so no request was made.
+    #[error(
+        "the API key was not sent, because http://{host} has no TLS and is not this machine: use https://, or set \
+         AUREOLE_PLAIN_HTTP={host} if the network itself is protected"
+    )]
+    PlainHttp {
+        /// The node's host and port.
+        host: String,
+    },
     /// The given certificate authorities cannot be used.
     #[error("the certificate authorities cannot be used: {reason}")]
     Authorities {

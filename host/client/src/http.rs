@@ -1,6 +1,5 @@
 //! Sends HTTP requests, limits their answers, and recognises errors.
 
-use std::net::IpAddr;
 use std::time::Duration;
 
 use aureole_api::{MEDIA_TYPE, Problem, transfer::upload_time_max};
@@ -14,8 +13,9 @@ use tokio::time::timeout;
 
 use crate::{
     Error,
+    plain_http::{host_and_port, is_loopback, may_carry_credentials},
     retry::{Idempotency, Retries, RetryState},
-    trust::tls,
+    trust,
 };
 
 /// Bytes of one answer. The largest are circuits, and a plugin may return no more than this.
@@ -38,6 +38,8 @@ pub(crate) struct Http {
     base: Url,
     patience: Duration,
     key: Option<String>,
+    /// Whether the connection has TLS, or needs none.
+    may_send_key: bool,
     retries: Retries,
     start_wait: Duration,
 }
@@ -87,7 +89,7 @@ impl Http {
         let builder = reqwest::Client::builder()
             .connect_timeout(CONNECT_MAX)
             .pool_idle_timeout(IDLE_MAX)
-            .tls_backend_preconfigured(tls(url.scheme() == "https", authorities)?)
+            .tls_backend_preconfigured(trust::for_node(url.scheme() == "https", authorities)?)
             .redirect(reqwest::redirect::Policy::none())
             .user_agent(concat!("aureole-client/", env!("CARGO_PKG_VERSION")));
         // The system ends a connection whose peer has taken no byte for this long.
@@ -104,6 +106,7 @@ impl Http {
         })?;
         Ok(Self {
             inner,
+            may_send_key: may_carry_credentials(&url),
             base: url,
             patience: PATIENCE,
             key: None,
@@ -120,6 +123,20 @@ impl Http {
     /// Sets the key that goes with every request.
     pub(crate) fn set_key(&mut self, key: &str) {
         self.key = crate::other_secret(key).is_none().then(|| key.to_owned());
+    }
+
+    /// Lets the key go to the node without TLS.
+    pub(crate) fn allow_plain_http(&mut self) {
+        self.may_send_key = true;
+    }
+
+    /// Fails if a request would show the key to the network.
+    pub(crate) fn check_key_is_protected(&self) -> Result<(), Error> {
+        if self.key.is_some() && !self.may_send_key {
+            let host = host_and_port(&self.base);
+            return Err(Error::PlainHttp { host });
+        }
+        Ok(())
     }
 
     /// Sets how often calls are made again.
@@ -191,6 +208,7 @@ impl Http {
         request: RequestBuilder,
         wait: Duration,
     ) -> Result<Answer, Error> {
+        self.check_key_is_protected()?;
         let request = request.build().map_err(|error| self.lost(error))?;
         let limit = wait
             .saturating_add(self.patience)
@@ -217,6 +235,7 @@ impl Http {
         request: RequestBuilder,
         kind: &str,
     ) -> Result<Option<Response>, Error> {
+        self.check_key_is_protected()?;
         let response = self.within(self.patience, request.send()).await?;
         let is_kind = response
             .headers()
@@ -319,23 +338,6 @@ impl Http {
         let request = self.request(Method::POST, segments).query(query).json(body);
         self.send(request, wait, idempotency).await
     }
-}
-
-/// Whether a URL names this machine, whatever a resolver says (RFC 6761, section 6.3). What stands before an
-/// `@` is no host.
-#[must_use]
-pub fn is_loopback(url: &str) -> bool {
-    let Ok(url) = Url::parse(url) else {
-        return false;
-    };
-    let host = url.host_str().unwrap_or_default();
-    let name = host.strip_suffix('.').unwrap_or(host);
-    if name == "localhost" || name.ends_with(".localhost") {
-        return true;
-    }
-    let address = host.trim_start_matches('[').trim_end_matches(']');
-    let address = address.parse::<IpAddr>();
-    address.is_ok_and(|address| address.to_canonical().is_loopback())
 }
 
 /// The length of a request's body. A stream has it in a header.

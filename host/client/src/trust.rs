@@ -18,7 +18,7 @@ use tokio_rustls::rustls::{
 
 use crate::Error;
 
-/// The variable that names a PEM file of authorities to trust in place of the machine's.
+/// The variable that names a PEM file of authorities to trust for the node, in place of the machine's.
 const CA_FILE: &str = "AUREOLE_CA_FILE";
 
 /// Verifies as rustls does, but also accepts a server that presents one of the trusted certificates itself.
@@ -31,27 +31,29 @@ struct Verifier {
     algorithms: WebPkiSupportedAlgorithms,
 }
 
-/// Builds the TLS settings. Reads the certificate authorities only if they are needed.
-pub(crate) fn tls(secure: bool, authorities: Option<&[u8]>) -> Result<ClientConfig, Error> {
-    let (mut roots, mut trusted) = (RootCertStore::empty(), Vec::new());
+/// Builds the TLS settings for a node. Reads the certificate authorities only if they are needed.
+pub(crate) fn for_node(secure: bool, authorities: Option<&[u8]>) -> Result<ClientConfig, Error> {
     let file = std::env::var_os(CA_FILE).filter(|file| !file.is_empty());
-    match (authorities, file) {
-        (Some(pem), _) => {
-            trusted = add_all(&mut roots, pem).map_err(|reason| Error::Authorities { reason })?;
-        }
-        (None, Some(file)) if secure => {
-            let pem = std::fs::read(&file).map_err(|error| error.to_string());
-            let added = pem.and_then(|pem| add_all(&mut roots, &pem));
-            trusted = added.map_err(|reason| Error::Authorities {
-                reason: format!("{CA_FILE} names {}: {reason}", Path::new(&file).display()),
-            })?;
-        }
-        (None, _) if secure => {
-            trusted = rustls_native_certs::load_native_certs().certs;
-            roots.add_parsable_certificates(trusted.iter().cloned());
-        }
-        (None, _) => {}
-    }
+    let trusted = match (authorities, file) {
+        (Some(pem), _) => certificates(pem),
+        (None, _) if !secure => Ok(Vec::new()),
+        (None, Some(file)) => std::fs::read(&file)
+            .map_err(|error| error.to_string())
+            .and_then(|pem| certificates(&pem))
+            .map_err(|why| format!("{CA_FILE} names {}: {why}", Path::new(&file).display())),
+        (None, None) => return of_machine(),
+    };
+    trusting(trusted.map_err(|reason| Error::Authorities { reason })?)
+}
+
+/// Builds the TLS settings for any other server, such as a registry or a mirror.
+pub(crate) fn of_machine() -> Result<ClientConfig, Error> {
+    trusting(rustls_native_certs::load_native_certs().certs)
+}
+
+fn trusting(trusted: Vec<CertificateDer<'static>>) -> Result<ClientConfig, Error> {
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(trusted.iter().cloned());
     let provider = ring::default_provider();
     let verifier = Verifier {
         trusted,
@@ -69,17 +71,17 @@ pub(crate) fn tls(secure: bool, authorities: Option<&[u8]>) -> Result<ClientConf
         .with_no_client_auth())
 }
 
-fn add_all(roots: &mut RootCertStore, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
+fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
     // PEM is ASCII. Without the other bytes, a file with a byte-order mark or in UTF-16 is PEM too.
     let mut pem = pem.to_vec();
     pem.retain(|byte| (1..128).contains(byte));
     let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem).collect();
     let all = all.map_err(|error| error.to_string())?;
     for certificate in &all {
-        let added = roots.add(certificate.clone());
+        let added = RootCertStore::empty().add(certificate.clone());
         added.map_err(|error| error.to_string())?;
     }
-    if roots.is_empty() {
+    if all.is_empty() {
         return Err("there is no certificate in PEM form".to_owned());
     }
     Ok(all)

@@ -245,11 +245,27 @@ async fn a_key_as_it_stands_in_a_file_is_sent_without_its_new_line() {
     assert_eq!(field(&heads[0], "authorization"), Some("Bearer aur_secret"));
 }
 
+#[tokio::test]
+async fn a_key_goes_to_another_machine_without_tls_only_if_the_caller_allows_it() {
+    let url = "http://node.invalid";
+    let builder = Client::builder(url).key("aur_secret");
+    assert!(builder.clone().plain_http(true).build().is_ok());
+    let late = Client::new(url).unwrap().with_key("aur_secret");
+    for error in [builder.build().unwrap_err(), late.me().await.unwrap_err()] {
+        let advice = "AUREOLE_PLAIN_HTTP=node.invalid:80";
+        assert!(error.to_string().contains(advice), "{error}");
+    }
+    let mut file = tokio::fs::File::open("/dev/null").await.unwrap();
+    let mirror = "http://me:password@mirror.invalid/file";
+    let refused = aureole_client::download::resume(mirror, &mut file, 1, |_, _| {}).await;
+    assert!(refused.unwrap_err().to_string().contains("was not sent"));
+}
+
 #[test]
 fn a_key_that_no_header_holds_is_refused_and_a_good_one_is_not_shown() {
     let built = Client::builder("http://a").key("aur_\nsecret").build();
     assert!(matches!(built, Err(Error::Key)));
-    let builder = Client::builder("http://a").key("aur_secret");
+    let builder = Client::builder("http://localhost").key("aur_secret");
     assert!(!format!("{builder:?}").contains("secret"));
     let client = builder.build().unwrap();
     assert!(!format!("{client:?}").contains("aur_secret"));

@@ -73,6 +73,8 @@ export interface Options {
   timeout?: number;
   /** Number of retries of calls that are safe to repeat. Default: 4. */
   retries?: number;
+  /** Lets the key go over http:// to another machine, as AUREOLE_PLAIN_HTTP=HOST:PORT does. Default: false. */
+  plainHttp?: boolean;
   fetch?: typeof globalThis.fetch;
 }
 

@@ -214,6 +214,7 @@ fn a_fallback_that_is_no_url_or_the_node_itself_is_refused_at_the_start() -> any
     for (fallback, cause) in [
         (own, "write the server's URL"),
         (&mirror.url, "own address"),
+        ("http://prover.invalid:6300", "without TLS"),
     ] {
         let config = format!(
             "[midnight]\nlisten = {own:?}\nmirror = {:?}\nfallback = {fallback:?}",

@@ -266,7 +266,7 @@ fn every_command_calls_its_api_operation() {
 }
 
 #[test]
-fn a_proxy_sees_no_key_of_a_node_on_this_machine() {
+fn a_proxy_sees_a_key_only_for_a_remote_node_that_the_user_has_listed() {
     let key = SignerKey::from_seed("log.example", &[7; 32]).unwrap();
     let node = Recorder::start(checkpoint(&key));
     let proxy = Recorder::start(checkpoint(&key));
@@ -278,6 +278,7 @@ fn a_proxy_sees_no_key_of_a_node_on_this_machine() {
         command
             .args(["me", "--url", url])
             .env("HTTP_PROXY", proxy.url())
+            .env("AUREOLE_PLAIN_HTTP", "node.example")
             .env("AUREOLE_KEY", "aur_test")
             .env_remove("AUREOLE_KEY_FILE")
             .stdin(Stdio::null())
@@ -293,4 +294,7 @@ fn a_proxy_sees_no_key_of_a_node_on_this_machine() {
     // Another machine may be reached by it alone.
     let (_, carried) = ask("http://node.example");
     assert_eq!(carried, ["GET http://node.example/api/v1/me"]);
+    for unlisted in ["http://node.example:8080", "http://other.example"] {
+        assert_eq!(ask(unlisted), (Vec::new(), Vec::new()), "{unlisted}");
+    }
 }

@@ -37,7 +37,7 @@ class Address:
 class Settings:
     """Where requests go, and the key that they carry."""
 
-    def __init__(self, url: str | None, key: str | None) -> None:
+    def __init__(self, url: str | None, key: str | None, plain_http: bool) -> None:
         # The environment's key belongs to the environment's node, so it is never sent to a given URL.
         from_environment = url is None
         if url is None:
@@ -64,6 +64,12 @@ class Settings:
             raise ValueError("the key is of another kind, such as a signing key: give an API key (aur_...)")
         if self.key and not (self.key.isascii() and self.key.isprintable()):
             raise ValueError("the key has a line break or a character outside ASCII: give only the key")
+        if self.key and not (self.node.tls or local or plain_http or _is_listed(self.node)):
+            host = self.node.authority
+            raise ValueError(
+                f"the API key was not sent, because http://{host} has no TLS and is not this machine: use https://, "
+                f"or set AUREOLE_PLAIN_HTTP={host} or `plain_http=True` if the network itself is protected"
+            )
 
         file = os.environ.get("AUREOLE_CA_FILE")
         # None stands for the machine's authorities.
@@ -84,6 +90,12 @@ class Settings:
 def _address(parts: urllib.parse.SplitResult) -> Address:
     tls = parts.scheme == "https"
     return Address(parts.hostname or "", parts.port or (443 if tls else 80), tls)
+
+
+def _is_listed(node: Address) -> bool:
+    """True if the user lets this node have the key without TLS. An entry without a port means port 80."""
+    listed = [entry.strip().lower() for entry in os.environ.get("AUREOLE_PLAIN_HTTP", "").split(",")]
+    return any(node.authority in (entry, f"{entry}:80") for entry in listed)
 
 
 def _trusting(file: str) -> ssl.SSLContext:

@@ -151,6 +151,17 @@ class Environment(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "signing key"):
             self.key_sent({"AUREOLE_KEY_FILE": "key"})
 
+    def test_a_key_goes_to_another_machine_without_tls_only_if_the_user_lists_it(self):
+        script = Script(self, *[response(200, {})] * 2)
+        variables = {"http_proxy": script.url, "AUREOLE_PLAIN_HTTP": "Node.test:8080, mesh"}
+        with mock.patch.dict(os.environ, variables, clear=True):
+            for url in ("http://node.test", "http://mesh:8080", "http://192.0.2.7:8080", "http://localhost.test"):
+                with self.assertRaisesRegex(ValueError, "^(?!.*aur_k).*AUREOLE_PLAIN_HTTP"):
+                    Aureole(url, "aur_k")
+            for url in ("http://node.test:8080", "http://mesh"):
+                Aureole(url, "aur_k").me()
+        self.assertEqual([request.headers["authorization"] for request in script.requests], ["Bearer aur_k"] * 2)
+
     def test_a_key_stays_with_its_own_node(self):
         script = Script(self, *[response(401, {"code": "access.unauthenticated"})] * 2)
         remote = {"AUREOLE_URL": "http://node.test", "http_proxy": script.url}

@@ -50,8 +50,8 @@ export class Http {
    * @param {string | URL | undefined} url
    * @param {import("../aureole.mjs").Options} options
    */
-  constructor(url, { key, timeout = 30_000, retries = 4, fetch }) {
-    const found = settings(url, key);
+  constructor(url, { key, timeout = 30_000, retries = 4, plainHttp = false, fetch }) {
+    const found = settings(url, key, plainHttp);
     this.#base = found.base;
     this.#key = found.key;
     this.#timeout = timeout;

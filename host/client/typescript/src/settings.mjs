@@ -17,8 +17,9 @@ const OTHER_SECRETS = ["ed25519-secret:", "member-secret:", "PRIVATE+KEY+", "whs
  * The environment's key belongs to the environment's node, so it is never sent to a given URL.
  * @param {string | URL | undefined} given
  * @param {string | undefined} key
+ * @param {boolean} plainHttp
  */
-export function settings(given, key) {
+export function settings(given, key, plainHttp) {
   // Browsers have no `process`, and an import of `node:fs` would trouble their bundlers.
   const process = /** @type {{ process?: Process }} */ (globalThis).process;
   const url = address(given ?? (process?.env.AUREOLE_URL || DEFAULT_URL));
@@ -31,6 +32,12 @@ export function settings(given, key) {
   if (trimmed && !isHeaderValue(trimmed)) {
     throw new TypeError("the key has a line break or a character outside ASCII: give only the key");
   }
+  if (trimmed && url.protocol === "http:" && !(isLoopback(url) || plainHttp || isListed(url, process))) {
+    throw new TypeError(
+      `the API key was not sent, because ${url.origin} has no TLS and is not this machine: use https://, ` +
+        `or set AUREOLE_PLAIN_HTTP=${url.host} or \`plainHttp: true\` if the network itself is protected`,
+    );
+  }
   // A proxy may offer the node below a path.
   return { base: url.origin + url.pathname.replace(/\/+$/, ""), key: trimmed };
 }
@@ -38,6 +45,21 @@ export function settings(given, key) {
 /** @param {string} value */
 export function isHeaderValue(value) {
   return /^[ -~]*$/.test(value);
+}
+
+/** @param {URL} url */
+function isLoopback(url) {
+  return /^((.*\.)?localhost\.?|127(\.\d+){3}|\[::1\]|\[::ffff:7f..:\w+\])$/.test(url.hostname);
+}
+
+/**
+ * True if the user lets this node have the key without TLS. An entry without a port means port 80.
+ * @param {URL} url
+ * @param {Process | undefined} process
+ */
+function isListed(url, process) {
+  const listed = (process?.env.AUREOLE_PLAIN_HTTP ?? "").split(",").map((entry) => `http://${entry.trim()}`);
+  return listed.some((entry) => URL.canParse(entry) && new URL(entry).origin === url.origin);
 }
 
 /** @param {string | URL} given */
@@ -64,8 +86,7 @@ function keyOfEnvironment(process, url) {
   const { AUREOLE_KEY_FILE: named, AUREOLE_KEY: key } = process.env;
   if (key && !named) return key;
   const files = process.getBuiltinModule?.("node:fs");
-  const local = /^((.*\.)?localhost\.?|127(\.\d+){3}|\[::1\])$/.test(url.hostname);
-  const file = named || DEV_KEYS.find((path) => local && files?.existsSync(path));
+  const file = named || DEV_KEYS.find((path) => isLoopback(url) && files?.existsSync(path));
   if (!file) return undefined;
   if (!files) throw new TypeError("reading AUREOLE_KEY_FILE needs Node 20.16 or later: set AUREOLE_KEY instead");
   try {

@@ -10,7 +10,7 @@ import { runInNewContext } from "node:vm";
 import * as aureole from "../aureole.mjs";
 
 const { Aureole } = aureole;
-const ADDRESS = "http://node.test";
+const ADDRESS = "https://node.test";
 
 /** The request that a call makes. */
 async function sent(call, url = ADDRESS, options = {}) {
@@ -134,6 +134,22 @@ test("the key is found in the order of the command line, and stays with its own 
   await assert.rejects(found({ AUREOLE_KEY: "ed25519-secret:00" }), { message: /signing key/ });
   for (const env of [{ AUREOLE_KEY_FILE: "aur_secret" }, { AUREOLE_KEY: "aur_secret\nmore" }]) {
     await assert.rejects(found(env), { message: /^the key (?!.*secret)/ });
+  }
+});
+
+test("a key goes to another machine without TLS only if the user lists it", async (t) => {
+  const variables = process.env;
+  t.after(() => {
+    process.env = variables;
+  });
+  process.env = { AUREOLE_PLAIN_HTTP: "Node.test:8080, mesh" };
+  const me = async (url, options) => (await sent((node) => node.me(), url, { key: "aur_k", ...options })).key;
+  for (const url of ["http://node.test", "http://mesh:8080", "http://192.0.2.7:8080", "http://localhost.test"]) {
+    await assert.rejects(me(url), { message: /^(?!.*aur_k).*AUREOLE_PLAIN_HTTP/ });
+    assert.equal(await me(url, { plainHttp: true }), "Bearer aur_k");
+  }
+  for (const url of ["http://node.test:8080", "http://mesh", "http://[::1]:8080", "http://[::ffff:127.0.0.1]"]) {
+    assert.equal(await me(url), "Bearer aur_k");
   }
 });
 

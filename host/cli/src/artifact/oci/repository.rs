@@ -7,7 +7,7 @@ use std::{env, fmt, io};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use aureole_client::download::{follow, http_client};
-use aureole_client::is_loopback;
+use aureole_client::{PLAIN_HTTP, is_loopback, may_carry_credentials};
 use docker_credential::DockerCredential::{self, IdentityToken, UsernamePassword};
 use http_auth::ChallengeRef;
 use reqwest::header::{
@@ -28,9 +28,6 @@ const ACCEPTED: [&str; 4] = [
     "application/vnd.docker.distribution.manifest.v2+json",
     "application/vnd.docker.distribution.manifest.list.v2+json",
 ];
-
-/// Lists the registries that have no TLS. If it is unset, those are the registries on this machine.
-const PLAIN_HTTP: &str = "AUREOLE_PLAIN_HTTP";
 
 /// How long a registry may send nothing. The largest component takes that long to push at 70 KB/s.
 const SILENCE_MAX: Duration = Duration::from_secs(120);
@@ -74,6 +71,7 @@ impl<'a> Repository<'a> {
             DOCKER_HUB => "registry-1.docker.io",
             other => other,
         };
+        // If the variable is unset, the registries without TLS are those on this machine.
         let is_listed = |list: String| list.split(',').any(|it| it.trim() == host);
         let is_plain =
             env::var(PLAIN_HTTP).map_or(is_loopback(&format!("http://{host}")), is_listed);
@@ -221,8 +219,8 @@ impl<'a> Repository<'a> {
         let realm =
             realm.context("the registry asks for a token, and names no service that gives one")?;
         ensure!(
-            found.is_none() || realm.scheme() == "https" || self.url.scheme() == "http",
-            "the registry's token service has no TLS, so your credentials were not sent: tell the registry's operator"
+            found.is_none() || may_carry_credentials(&realm),
+            "the registry's token service has no TLS, so your credentials were not sent: tell the registry's operator, or list it in {PLAIN_HTTP}"
         );
         let scope = format!("repository:{}:{}", self.address.repository, self.actions);
         let mut fields = vec![("scope", scope)];

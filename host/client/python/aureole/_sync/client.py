@@ -43,7 +43,12 @@ class Aureole(Requests):
     """
 
     def __init__(
-        self, url: str | None = None, key: str | None = None, timeout: float = 30.0, retries: int = 4
+        self,
+        url: str | None = None,
+        key: str | None = None,
+        timeout: float = 30.0,
+        retries: int = 4,
+        plain_http: bool = False,
     ) -> None:
         """`key` is the API key or the text of a key file.
 
@@ -52,8 +57,9 @@ class Aureole(Requests):
 
         `timeout` is the longest silence on a connection in seconds, in addition to any `wait`.
         `retries` is the number of retries of calls that are safe to repeat.
+        `plain_http` lets the key go over http:// to another machine, as AUREOLE_PLAIN_HTTP=HOST:PORT does.
         """
-        super().__init__(url, key, timeout, retries)
+        super().__init__(url, key, timeout, retries, plain_http)
 
     # Plugins and circuits
 

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use aureole_client::is_loopback;
+use aureole_client::{PLAIN_HTTP, is_loopback, may_carry_credentials};
 use aureole_ledger::TenantId;
 use serde::{Deserialize, Serialize};
 use url::Url;
@@ -90,6 +90,21 @@ pub(super) fn validate(config: &Config) -> Result<(), ConfigError> {
         return Err(ConfigError::Service {
             key: "midnight.fallback",
             reason: "this is Aureole's own address; give Midnight's server another port".to_owned(),
+        });
+    }
+    if let Some(Ok(url)) = config
+        .midnight
+        .fallback
+        .as_ref()
+        .map(|it| Url::parse(&it.0))
+        && !may_carry_credentials(&url)
+    {
+        return Err(ConfigError::Service {
+            key: "midnight.fallback",
+            reason: format!(
+                "requests hold spending keys, and this server is on another machine without TLS: use https://, or list \
+                 its HOST:PORT in {PLAIN_HTTP}"
+            ),
         });
     }
     let reason = match config.midnight.is_on() {
