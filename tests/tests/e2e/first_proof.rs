@@ -1,6 +1,6 @@
 //! The README's request becomes a proof, and everything said about it agrees.
 
-use aureole_tests::{Busy, MERKLE_REQUEST, Node, Options, eventually, http, preimage_input};
+use aureole_tests::{Busy, KEY, MERKLE_REQUEST, Node, Options, eventually, http, preimage_input};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -160,6 +160,29 @@ async fn the_proof_is_the_same_bytes_raw_in_base64_and_by_digest() -> anyhow::Re
     let circuit = task["circuit"].as_str().unwrap_or_default();
     let circuit = http::get(node.url(), &format!("/api/v1/circuits/{circuit}"))?.json()?;
     assert_eq!(circuit["proof_bytes"], raw.body.len());
+    Ok(())
+}
+
+#[tokio::test]
+async fn health_has_its_details_only_for_a_valid_key() -> anyhow::Result<()> {
+    let node = Node::shared().await?;
+    let wrong = format!("Bearer {}x", &KEY[..KEY.len() - 1]);
+    for (key, is_told) in [
+        ("", false),
+        (&wrong, false),
+        (&format!("Bearer {KEY}"), true),
+    ] {
+        let headers = [("authorization", key)];
+        let answer = http::send(node.url(), "GET", "/health/ready", &headers, b"")?;
+        let health = answer.json()?;
+        assert_eq!(
+            (answer.status, &health["checks"][0]["ok"]),
+            (200, &true.into())
+        );
+        for field in ["\"version\"", "\"node\"", "\"detail\""] {
+            assert_eq!(health.to_string().contains(field), is_told, "{health}");
+        }
+    }
     Ok(())
 }
 

@@ -17,12 +17,13 @@ pub struct Health {
     /// Whether the node accepts requests: the check `ledger` passes. The other checks are
     /// informative; requests that need them fail with a specific code.
     pub ready: bool,
-    /// The node's version.
+    /// The node's version. Only a caller with a key gets it.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub version: String,
-    /// The node's id.
+    /// The node's id. Only a caller with a key gets it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
-    /// The checks by name. They contain no addresses or paths.
+    /// The checks by name.
     #[serde(default)]
     pub checks: Vec<Check>,
 }
@@ -35,7 +36,7 @@ pub struct Check {
     pub name: String,
     /// Whether the check passes.
     pub ok: bool,
-    /// An explanation for operators.
+    /// An explanation for operators. Only a caller with a key gets it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,
 }

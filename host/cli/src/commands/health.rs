@@ -26,7 +26,10 @@ pub(crate) async fn run(context: &Context) -> anyhow::Result<ExitCode> {
     })??;
     print::result(context.output, &health, |health| {
         let ready = if health.ready { "ready" } else { "NOT ready" };
-        print::line(format_args!("{ready}  version {}", health.version));
+        match health.version.as_str() {
+            "" => print::line(format_args!("{ready}  (the details need a valid API key)")),
+            version => print::line(format_args!("{ready}  version {version}")),
+        }
         for check in &health.checks {
             let held = if check.ok { "ok" } else { "NOT ok" };
             let detail = check.detail.as_deref().unwrap_or_default();

@@ -129,7 +129,8 @@ async fn identify(
     Ok((caller, lifetime))
 }
 
-async fn authenticate(
+/// Returns the caller that the request's key or token identifies.
+pub(crate) async fn authenticate(
     shared: &Shared,
     headers: &HeaderMap,
     client: Option<Client>,

@@ -34,7 +34,10 @@ pub(super) fn operations() -> Vec<Operation> {
             .says("Checks that the process is running", "")
             .answers::<Live>(200, &[], "The process is running."),
         get("ready", "/health/ready")
-            .says("Checks whether the node accepts work", "")
+            .says(
+                "Checks whether the node accepts work",
+                "It needs no key. With a valid one, the answer also has the version, the node's id and each check's `detail`.",
+            )
             .answers::<Health>(200, &[], "The node is ready.")
             .answers::<Health>(503, &[], "The node is not ready; `checks` shows why."),
         get("openapi", "/openapi.json")
