@@ -435,3 +435,34 @@ fn a_name_that_moves_without_some_of_its_tenants_says_so() -> anyhow::Result<()>
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_rollback_onto_a_revoked_key_fails_and_the_serving_version_keeps_the_name()
+-> anyhow::Result<()> {
+    let (operator, node, old, _) = deployed()?;
+    let client = node.client()?;
+    let weak = client
+        .plugin("product", Duration::ZERO)
+        .await?
+        .default_circuit;
+    let (mut circuit, witness) = multiply();
+    circuit.k += 1;
+    let mut mended = Constant::new("product", circuit, witness);
+    "0.3.0".clone_into(&mut mended.version);
+    let mended = entry(&operator, "0.3.0.wasm", &mended.build())?;
+    let upgrade = format!("{old}retired = true\n{mended}");
+    agree(&operator, &upgrade, "changed changed changed")?;
+    client
+        .revoke_verifying_key(&weak.unwrap_or_default(), "unsound")
+        .await?;
+
+    agree(&operator, &old, "failed unchanged")?;
+    // These have the circuit of 0.1.0 under newer versions.
+    let again = version(&operator, "0.4.0")?;
+    operator.applies(&again, "", &["failed", "unchanged"])?;
+    version(&operator, "0.5.0")?;
+    operator.run("plugin upload 0.5.0.wasm")?;
+    operator.fails("plugin default product@0.5.0", "revoked")?;
+    assert_eq!(served(&node).await?, "0.3.0");
+    Ok(())
+}

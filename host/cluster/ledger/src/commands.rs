@@ -26,6 +26,7 @@ mod offers;
 mod plugins;
 mod quotas;
 mod restores;
+mod revoked_names;
 mod settings;
 mod shares;
 mod sharing;

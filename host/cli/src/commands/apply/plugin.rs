@@ -86,6 +86,8 @@ pub(super) async fn apply(
             settings = client.plugin_settings(&digest).await?;
         }
     }
+    // Before any change, so that a rollback onto a revoked key restores nothing.
+    check_keys(run, entry, own.as_ref()).await?;
     let is_new = own
         .as_ref()
         .is_none_or(|it| it.name.is_none() || it.state == PluginState::Retired);
@@ -130,6 +132,7 @@ pub(super) async fn apply(
                 bail!("the node refuses the plugin: {problem}");
             }
             version.set_label(run, plugin.name.as_ref(), plugin.version.as_ref());
+            check_keys(run, entry, Some(&plugin)).await?;
             own = Some(plugin);
         }
     }
@@ -153,6 +156,37 @@ pub(super) async fn apply(
         "its default circuit needs a ceremony's parameters, and a [[ceremony]] has failed"
     );
     Ok(changes)
+}
+
+/// Fails if a prepared circuit of the entry has a revoked key. The default circuit counts unless the version
+/// stays on standby.
+async fn check_keys(run: &Run, entry: &Plugin, own: Option<&rest::Plugin>) -> anyhow::Result<()> {
+    let default = own.filter(|_| entry.default != Some(false));
+    let default = default.and_then(|it| it.default_circuit.clone());
+    let declared = entry.circuits.iter().map(|it| circuit_id(entry, &it.0));
+    for id in declared.chain(default) {
+        check_key(run, &id).await?;
+    }
+    Ok(())
+}
+
+async fn check_key(run: &Run, circuit: &str) -> anyhow::Result<()> {
+    let current = run.client.circuit(circuit, Duration::ZERO).await;
+    if found(current, codes::circuit::UNKNOWN.code)?
+        .is_some_and(|it| it.state == CircuitState::Ready)
+        && let Some(revoked) = run.client.circuit_key(circuit).await?.revoked
+    {
+        bail!(
+            "the verifying key of circuit {circuit} is revoked ({}), so it makes no proof: declare another version \
+             or other parameters, or set `retired = true`",
+            revoked.reason.escape_debug()
+        );
+    }
+    Ok(())
+}
+
+fn circuit_id(entry: &Plugin, params: &Value) -> String {
+    CircuitId::of(&entry.sha256, &Digest::of(params.to_string().as_bytes())).to_string()
 }
 
 /// Returns the tenant's own plugin, in any state.
@@ -374,7 +408,7 @@ pub(super) async fn prepare(
     params: &Value,
 ) -> anyhow::Result<Changes> {
     let plugin = &version.entry.sha256;
-    let id = CircuitId::of(plugin, &Digest::of(params.to_string().as_bytes())).to_string();
+    let id = circuit_id(version.entry, params);
     let current = run.client.circuit(&id, Duration::ZERO).await;
     let mut changes = Changes::new();
     if found(current, codes::circuit::UNKNOWN.code)?
@@ -385,6 +419,8 @@ pub(super) async fn prepare(
             trial_of(run, version).await?.record(run, params).await?;
         } else {
             let key = register(run, plugin, params).await?;
+            // Another version may have the same circuit, and so the same key.
+            check_key(run, &id).await?;
             changes.push(format!("its verifying key is {key}"));
         }
     }

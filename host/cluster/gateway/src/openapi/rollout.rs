@@ -1,7 +1,7 @@
 //! OpenAPI operations for rolling out a plugin.
 
 use aureole_api::{
-    codes::{access, plugin, request},
+    codes::{access, plugin, request, verifying_key},
     rest::{CeremonyList, Circuit, PluginSettings, PluginSettingsRequest, PreflightRequest},
 };
 use axum::http::Method;
@@ -44,7 +44,7 @@ fn configure() -> Operation {
         .answers::<PluginSettings>(200, &[], "The new settings.")
         .refuses([plugin::UNKNOWN, plugin::NOT_YOURS, plugin::VERSION_REQUIRED])
         .refuses([plugin::NOT_READY, plugin::REJECTED, plugin::RETIRED])
-        .refuses([access::TENANT_SUSPENDED])
+        .refuses([access::TENANT_SUSPENDED, verifying_key::REVOKED])
         .refuses(node_errors())
 }
 

@@ -41,6 +41,13 @@ pub struct SignPlugin {
 
 impl RegisterPlugin {
     pub(super) fn apply(&self, state: &mut State) -> Step {
+        let meanings = state.meanings(state.name_of(&self.component), [&self.tenant]);
+        let outcome = self.register(state)?;
+        state.pass_over_revoked(meanings);
+        Ok(outcome)
+    }
+
+    fn register(&self, state: &mut State) -> Step {
         let (component, task, tenant) = (self.component, self.task, &self.tenant);
         state.check_active(tenant)?;
         let known = state.plugin(&component).cloned();
@@ -178,6 +185,7 @@ impl State {
             return Err(Problem::new(codes::VERSION_IMMUTABLE, detail));
         }
         let holders = self.plugin(&component).map(|plugin| &plugin.holders);
+        let meanings = self.meanings(Some(name), holders.into_iter().flat_map(|it| it.keys()));
         let owner = holders.and_then(|holders| holders.keys().next().cloned());
         let owner = owner.unwrap_or_default();
         let circuit = default_params.zip(*default_circuit).map(|(params, facts)| {
@@ -208,6 +216,7 @@ impl State {
                 default_circuit: circuit,
             });
         }
+        self.pass_over_revoked(meanings);
         Ok(())
     }
 

@@ -53,6 +53,11 @@ impl ConfigurePlugin {
                 state.clear_settings(tenant, other);
             }
         }
+        let before = state.plugin_settings(tenant, component);
+        let meanings = state.meanings(state.name_of(component), [tenant]);
+        if self.naming > Some(before.naming) {
+            state.check_default_key(component)?;
+        }
         if self.naming == Some(Naming::Pinned) {
             state.check_usable(component, tenant)?;
             for other in &owned {
@@ -63,7 +68,6 @@ impl ConfigurePlugin {
                 }
             }
         }
-        let before = state.plugin_settings(tenant, component);
         let settings = PluginSettings {
             naming: self.naming.unwrap_or(before.naming),
             declared: self.naming.map_or(before.declared, |_| self.declared),
@@ -78,6 +82,7 @@ impl ConfigurePlugin {
             let trail = &mut state.facts_mut().trail;
             trail.add(self.now, &self.actor, tenant.clone(), act);
         }
+        state.pass_over_revoked(meanings);
         Ok(Outcome::PluginConfigured)
     }
 }
@@ -91,7 +96,7 @@ impl State {
             .is_some_and(|plugin| plugin.holders.contains_key(tenant))
     }
 
-    fn name_of(&self, component: &Digest) -> Option<&str> {
+    pub(super) fn name_of(&self, component: &Digest) -> Option<&str> {
         Some(&self.plugin(component)?.facts.as_ref()?.name)
     }
 }

@@ -100,6 +100,7 @@ impl RetirePlugin {
             return Ok(Outcome::PluginRetired { stop: Vec::new() });
         }
         let (holders, inspection) = (plugin.holders.clone(), plugin.task);
+        let meanings = state.meanings(state.name_of(component), holders.keys());
         let concerned = tenant.or_else(|| holders.keys().next()).cloned();
         let act = Act::PluginRetired {
             component: *component,
@@ -117,6 +118,7 @@ impl RetirePlugin {
             }
             state.clear_settings(tenant, component);
             state.release_public(component);
+            state.pass_over_revoked(meanings);
             return Ok(Outcome::PluginRetired { stop: Vec::new() });
         }
         // A restored plugin still withholds its code, but has lost its pin.
@@ -132,6 +134,7 @@ impl RetirePlugin {
             }
         }
         state.release_public(component);
+        state.pass_over_revoked(meanings);
         let Ok(task) = state.unfinished(&inspection) else {
             return Ok(Outcome::PluginRetired { stop: Vec::new() });
         };

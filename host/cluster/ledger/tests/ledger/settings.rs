@@ -1,12 +1,15 @@
 //! An owner chooses the version that a name means, and whether sharing discloses the code.
 
 use aureole_ledger::commands::{
-    ConfigurePlugin, PutTenant, RaiseLevel, RegisterPlugin, RetirePlugin, SharePlugin, SignPlugin,
+    ConfigurePlugin, PutTenant, RaiseLevel, RegisterPlugin, RetirePlugin, RevokeVerifyingKey,
+    SharePlugin, SignPlugin,
 };
 use aureole_ledger::limits::{AWAITED_PLUGINS_MAX, LATER_SIGNERS_MAX};
-use aureole_ledger::{Command, LEVEL, Naming, Outcome, Signer, State, TenantId, Visibility};
+use aureole_ledger::{
+    Command, Completion, LEVEL, Naming, Outcome, Signer, State, TenantId, Visibility,
+};
 
-use crate::kit::{Ledger, digest, inspected, task_id};
+use crate::kit::{Ledger, digest, facts, inspected, task_id};
 
 fn tenant(name: &str) -> TenantId {
     name.parse().unwrap()
@@ -268,5 +271,67 @@ fn a_second_retirement_keeps_the_share_but_adds_no_circuit_to_it_from_level_12_o
         };
         assert_eq!(read_by("acme"), Vec::from_iter(is_kept.then_some(earlier)));
         assert_eq!(read_by("default").len(), 2);
+    }
+}
+
+/// Uploads a version whose default circuit has this key.
+fn add_with_key(ledger: &mut Ledger, version: &str, key: &str, task: u8) {
+    let _ = ledger.register_plugin(version, task);
+    let attempt = ledger.lease(task, "inspector");
+    let inspection = Completion::PluginInspected {
+        name: "plugin".to_owned(),
+        version: version.to_owned(),
+        description: digest("description"),
+        default_params: Some(digest("params")),
+        default_circuit: Some(facts(key)),
+    };
+    ledger.complete(attempt, "inspector", inspection);
+}
+
+#[test]
+fn a_name_does_not_move_to_a_revoked_key() {
+    type Change = fn(&mut Ledger);
+    let changes: [(Change, &str); 5] = [
+        (|_| {}, "3.0.0"),
+        (|it| add_with_key(it, "6.0.0", "weak", 6), "3.0.0"),
+        (
+            |it| {
+                add_with_key(it, "6.0.0", "sound", 6);
+                accept(it, retire("3.0.0"));
+            },
+            "6.0.0",
+        ),
+        (|it| accept(it, retire("3.0.0")), "2.0.0"),
+        (
+            |it| {
+                accept(it, retire("4.0.0"));
+                accept(it, name("default", "3.0.0", Naming::Automatic));
+                accept(it, upload("default", "4.0.0"));
+            },
+            "3.0.0",
+        ),
+    ];
+    for (change, expected) in changes {
+        let mut ledger = two_versions();
+        add_with_key(&mut ledger, "3.0.0", "sound", 3);
+        add_with_key(&mut ledger, "4.0.0", "weak", 4);
+        let revoke = RevokeVerifyingKey {
+            key: facts("weak").key_digest,
+            reason: "a constraint is missing".into(),
+            actor: "author".into(),
+            now: 0,
+        };
+        accept(&mut ledger, revoke);
+        assert_eq!(meant(&ledger, "default"), "4.0.0");
+        accept(&mut ledger, name("default", "3.0.0", Naming::Pinned));
+        let pin = name("default", "4.0.0", Naming::Pinned).into();
+        assert_eq!(ledger.refusal(&pin).code(), "verifying_key.revoked");
+        change(&mut ledger);
+        assert_eq!(meant(&ledger, "default"), expected);
+        // The newest version has the revoked key.
+        if expected == "3.0.0" {
+            accept(&mut ledger, name("default", "3.0.0", Naming::Automatic));
+            assert_eq!(meant(&ledger, "default"), expected);
+        }
     }
 }
