@@ -123,6 +123,8 @@ copied() {
     tool /scripts/restore.sh /backups/1 /c
     "${compose[@]}" exec --no-TTY postgres pg_restore --username aureole --dbname aureole --clean --if-exists \
         --single-transaction < "$work/history.dump"
+    "${compose[@]}" --progress quiet up --detach --no-deps "${coordinators[@]}"
+    "${compose[@]}" exec --no-TTY coordinator-1 aureole admin finish-restore --data-dir /var/lib/aureole --nothing-revoked
     "${compose[@]}" --progress quiet up --detach --wait --wait-timeout 300 "${processes[@]}"
     tasks > "$work/after"
     diff "$work/before" "$work/after"

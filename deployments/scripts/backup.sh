@@ -19,23 +19,28 @@
 # AUREOLE_ARCHIVE_URL            PostgreSQL, postgres://USER@HOST:PORT/DATABASE; default: the archive is not copied
 # AUREOLE_ARCHIVE_PASSWORD_FILE  the file with its password
 #
-# OUT must not exist. It gets a file for each folder, archive.dump, and SHA256SUMS. It holds the keys of the
-# cluster, of its log, and of the inputs of unfinished tasks. Compiled code and parameters are omitted, because
-# nodes rebuild them. Exit status: 0 when the backup is on disk, 1 on failure, 2 if a prerequisite is missing
-# or an argument is refused.
+# OUT must not exist, and only its owner can read it. It gets a file for each folder, archive.dump, and SHA256SUMS.
+# It holds the keys of the coordinators, of the log, and of the inputs of unfinished tasks, but neither admin.key nor
+# ca.key. Links are followed. Compiled code, parameters and proving keys are omitted: nodes rebuild them.
+# Exit status: 0 when the backup is on disk and checked, 1 on failure, 2 if a prerequisite is missing or an
+# argument is refused.
 set -euo pipefail
 # In some locales EPOCHREALTIME has a decimal comma, which would make the reported pause wrong.
 export LC_ALL=C
 
 refuse() { echo "$1" >&2; exit 2; }
 
+here=$(dirname "$0")
+# shellcheck source=SCRIPTDIR/trial-config.sh
+. "$here/trial-config.sh"
+
 part=no how=stopped
-left_out=(--exclude=./code --exclude=./params --exclude=./pid --exclude=./log)
+left_out=(-path ./code -o -path ./params -o -path ./pid -o -path ./log -o -path ./lost+found -o -path './*/lost+found')
 while [ $# -gt 0 ]; do
     case $1 in
         --part) part=yes ;;
         --running | --paused) how=${1#--} ;;
-        --without-inputs) left_out+=(--exclude='./vault/keys/*' --exclude='./vault/tmp/*') ;;
+        --without-inputs) left_out+=(-o -path './vault/keys/*' -o -path './vault/tmp/*') ;;
         --*) refuse "unknown option '$1'; see the comment at the top of $0" ;;
         *) break ;;
     esac
@@ -43,23 +48,30 @@ while [ $# -gt 0 ]; do
 done
 [ $# -ge 2 ] || refuse "usage: $0 [--part] [--running | --paused] [--without-inputs] OUT FOLDER..."
 [ "$part$how" != yesrunning ] || refuse "--running cannot be combined with --part: stop all coordinators first"
-out=$1
+shown=$1 out=$(realpath -m -- "$1")
 shift
 for tool in tar find flock sha256sum; do
     command -v "$tool" > /dev/null || refuse "$tool is missing: install it with the system's package manager"
 done
 [ -z "${AUREOLE_ARCHIVE_URL:-}" ] || command -v pg_dump > /dev/null || refuse "pg_dump is missing: install PostgreSQL's client"
-[ ! -e "$out" ] || refuse "$out exists: name a new folder"
+[ ! -e "$out" ] || refuse "$shown exists: name a new folder"
 
 names=() folders=()
 for given in "$@"; do
-    folder=${given#*=}
+    # A folder's own name may have an equals sign. A link keeps its name.
+    folder=$given name=$(basename -- "$(realpath -ms -- "$given")")
+    [ -d "$given" ] || folder=${given#*=} name=${given%%=*}
     for inner in raft depot; do
         [ -d "$folder/$inner" ] || refuse "$folder is not a coordinator's folder: $inner is missing"
     done
-    folder=$(realpath "$folder")
-    name=$(basename "$folder")
-    case $given in *=*) name=${given%%=*} ;; esac
+    case $name in
+        '' | . | .. | */* | *[[:cntrl:]]*) refuse "'$name' cannot name a folder in a backup: give it as NAME=FOLDER" ;;
+    esac
+    folder=$(realpath -- "$folder")
+    [[ $out != "$folder"/* ]] || refuse "$shown is inside $folder, and would be lost with it: name another place"
+    for earlier in "${folders[@]}"; do
+        [ "$earlier" != "$folder" ] || refuse "$folder is given twice"
+    done
     names+=("$name") folders+=("$folder")
     if [ "$part" = no ] && [ -r "$folder/node.toml" ]; then
         members=$(awk '/^\[/ { here = $0 == "[cluster.members]" } here && / = / { n++ } END { print n + 0 }' "$folder/node.toml")
@@ -89,7 +101,7 @@ holder() {
         [ "$file" -ef "$1/depot/lock" ] || continue
         awk '$1 == "lock:" && $3 == "FLOCK" && $6 > 0 { print $6; found = 1 } END { exit !found }' \
             "${file/fd/fdinfo}" 2> /dev/null && return
-    done < <(find /proc/[0-9]*/fd -lname '*/depot/lock' 2> /dev/null)
+    done < <(find /proc/[0-9]*/fd -lname '*/lock' 2> /dev/null)
     return 1
 }
 
@@ -108,6 +120,30 @@ store_of() {
         "$1/node.toml" 2> /dev/null || cat "$1/blobs.moved"
 }
 
+# contents: lists what is copied from the working folder, with a zero byte after each name. It omits the authority's
+# key and API keys, also under other names. The folders of a node's own data have no such files, and are not searched.
+contents() {
+    local file authority authorities=()
+    local data=(-path ./raft -o -path ./depot -o -path ./vault -o -path ./receipts -o -path ./proving-keys)
+    local secret=(-name 'ca.key*' -o -name 'ca.*.key' -o -name 'ca.*.part' -o -name 'admin.key*' -o -path '*/admin/node.key')
+    mapfile -d '' authorities < <(find -L . \( "${left_out[@]}" -o "${data[@]}" \) -prune -o -type f -name 'ca*.key' -print0)
+    find -L . \( "${left_out[@]}" -o "${data[@]}" -o "${secret[@]}" \) -prune -o \( -type d -o -type f \) -print0 \
+        | while IFS= read -r -d '' file; do
+            if [ -f "$file" ] && [[ $file != ./archive.sqlite* && $file != ./node.toml ]]; then
+                ! grep -qE 'aur_[0-9a-f]{16}_[0-9a-f]{40}' "$file" || continue
+                [[ ! -L $file || $(realpath "$file") != */ca.key ]] || continue
+                for authority in "${authorities[@]}"; do
+                    [ "$(head -c 4096 "$file" | sha256sum)" != "$(sha256sum < "$authority")" ] || continue 2
+                done
+            fi
+            printf '%s\0' "$file"
+        done
+    for file in raft depot vault receipts; do
+        [ -e "$file" ] || [ -L "$file" ] || continue
+        find -L "./$file/" \( "${left_out[@]}" \) -prune -o -print0
+    done
+}
+
 since=$EPOCHREALTIME store=
 for folder in "${folders[@]}"; do
     [ "$how" != paused ] || break
@@ -124,8 +160,10 @@ for pid in "${paused[@]}"; do
 done
 for each in "${!names[@]}"; do
     file=$work/${names[each]}.tar
-    tar --create --file "$file" --directory "${folders[each]}" --numeric-owner --anchored \
-        "${left_out[@]}" .
+    (
+        cd "${folders[each]}"
+        contents | tar --create --file "$file" --numeric-owner --dereference --no-recursion --null --files-from -
+    )
     echo "${names[each]}: $(stat --format %s "$file") bytes"
     [ ! -e "${folders[each]}/blobs.moved" ] || store=$(store_of "${folders[each]}")
 done
@@ -141,8 +179,14 @@ if [ -n "${AUREOLE_ARCHIVE_URL:-}" ]; then
     pg_dump --dbname "$AUREOLE_ARCHIVE_URL" --format custom --no-owner --no-privileges --file "$work/archive.dump"
     echo "archive: $(stat --format %s "$work/archive.dump") bytes"
 fi
-(cd "$work" && shopt -s nullglob && sha256sum -- *.tar *.dump > SHA256SUMS)
+shopt -s nullglob dotglob
+(cd "$work" && sha256sum -- *.tar *.dump > SHA256SUMS)
+echo '*' > "$work/.gitignore"
 sync "$work"/* "$work"
+bash "$here/restore.sh" --check "$work" > /dev/null || { echo "the copy cannot be restored, so $shown was not made" >&2; exit 1; }
 mv --no-target-directory "$work" "$out"
-echo "$out is complete; it holds private keys"
+echo "$shown is complete; it holds private keys, but neither admin.key nor ca.key"
+if [ -z "${AUREOLE_ARCHIVE_URL:-}" ] && [ -n "$(setting "${folders[0]}/node.toml" archive url)" ]; then
+    echo "it lacks the history in PostgreSQL, because AUREOLE_ARCHIVE_URL is not set: dump that database now"
+fi
 [ -z "$store" ] || echo "it lacks the blobs in the object store; copy them now: deployments/scripts/blobs.sh save $store FOLDER"

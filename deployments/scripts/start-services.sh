@@ -93,6 +93,12 @@ for number in 1 2 3; do
     done
 done
 
+if [ -e "$dir/coordinator-1/restore.hold" ]; then
+    echo "the cluster was restored, and holds its gateway and workers until you run:"
+    echo "  $bin admin finish-restore --data-dir $dir/coordinator-1"
+    exit 0
+fi
+
 # The coordinators have to find each other first.
 for _ in $(seq 300); do
     # A read that a majority confirms.

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Reads coordinators' configurations, and writes those of a trial. restore.sh includes this file.
+# Reads coordinators' configurations, and writes those of a trial. backup.sh and restore.sh include this file.
 
 # table FILE TABLE: prints the lines of a table. The table '' has the keys before the first one.
 table() {

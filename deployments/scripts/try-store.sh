@@ -87,6 +87,8 @@ sed -i 's|my-bucket/production|my-bucket/restored|' "${folders[@]/%//node.toml}"
 # A real backup has cached only the blobs of its last two hours.
 [ -n "$(find "${folders[@]/%//depot}" -type f -size "$(wc -c < proof)c" -print -delete)" ] || fail "no cached proof was found"
 "$here/start-services.sh" > /dev/null
+"$AUREOLE_BIN" admin finish-restore --data-dir "${folders[0]}" --nothing-revoked
+"$here/start-services.sh" > /dev/null
 ask "tasks/$task/proof" | cmp - proof
 echo "ok   the proof of $task is the same"
 "$AUREOLE_BIN" --output json cluster move-blobs | jq --exit-status '.missing == 0 and (.collects | not)'

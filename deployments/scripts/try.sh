@@ -169,6 +169,8 @@ refused "a damaged backup" "$here/restore.sh" "$work/damaged" "$AUREOLE_SERVICES
 
 "$here/restore.sh" "$work/backup" "$AUREOLE_SERVICES"
 "$here/start-services.sh" > /dev/null
+"$AUREOLE_BIN" admin finish-restore --data-dir "${folders[0]}" --nothing-revoked
+"$here/start-services.sh" > /dev/null
 # Workers come back by themselves, and what a lost lease held is proved again.
 finished
 ask 'tasks?limit=100' | jq --sort-keys '[.tasks[] | {id, state, plugin, circuit}] | sort_by(.id)' > "$work/after"

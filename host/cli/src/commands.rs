@@ -24,6 +24,7 @@ pub(crate) mod plugin;
 mod prove;
 mod receipts;
 mod recorded;
+pub(crate) mod restore;
 mod reverify;
 mod serve;
 mod shell;

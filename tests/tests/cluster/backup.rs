@@ -67,6 +67,8 @@ async fn a_copy_of_a_running_cluster_brings_back_all_that_it_had() -> anyhow::Re
             fs::rename(back.join(&name), cluster.server(&name)?.data_dir())?;
             cluster.start_server(&name)?;
         }
+        let finish = "admin finish-restore --data-dir c1/data --nothing-revoked";
+        cli::aureole(None, cluster.folder(), finish.split(' '))?.text()?;
         cluster.ready().await?;
         cluster.trust(log_key(cluster).await?);
         ends_well(cluster, &recorded).await

@@ -2,6 +2,8 @@
 //! submit them again.
 #![cfg(target_os = "linux")]
 
+mod restore;
+
 use std::ffi::OsStr;
 use std::fs;
 use std::path::Path;

@@ -1,5 +1,7 @@
 //! A private input is on no disk in plain and in no log, while its task runs and afterwards.
 
+mod files;
+
 use std::fs;
 use std::time::Duration;
 

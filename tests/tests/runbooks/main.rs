@@ -206,9 +206,13 @@ impl Site {
     async fn back_up_and_restore(&self) -> anyhow::Result<()> {
         self.follow("deployments/scripts/backup.sh --running BACKUP", &[])?;
         self.shell(&format!(
-            "deployments/scripts/stop-services.sh; rm -r {D}/coordinator-[123]"
+            "deployments/scripts/stop-services.sh; mv {D}/coordinator-1 OLD; rm -r {D}/coordinator-[23]"
         ))?;
         self.follow("deployments/scripts/restore.sh BACKUP", &[])?;
+        self.follow(
+            "aureole admin finish-restore",
+            &[("OLD/coordinator-1", "OLD")],
+        )?;
         self.whole().await
     }
 }

@@ -132,7 +132,8 @@ async fn a_backup_is_tried_beside_the_live_cluster_and_changes_nothing_there() -
     site.shell("deployments/scripts/stop-services.sh")?;
     refused(site.shell(&elsewhere), "--replace-history")?;
     site.shell(&format!(
-        "rm -r {D}/coordinator-?; {scripts}/restore.sh BACKUP {D}; deployments/scripts/start-services.sh"
+        "rm -r {D}/coordinator-?; {scripts}/restore.sh BACKUP {D}; deployments/scripts/start-services.sh
+        aureole admin finish-restore --data-dir {D}/coordinator-1 --nothing-revoked; deployments/scripts/start-services.sh"
     ))?;
     archived_proof(&live, &postgres, &live_db).await.map(drop)
 }

@@ -60,6 +60,12 @@ pub(crate) enum Admin {
     /// Create the first administrator's key without a node: prints the key, and its hash for a
     /// gateway's `access.bootstrap_key`
     BootstrapKey,
+    /// After a restore: repeat the revocations that the backup lacks, and release all other keys
+    /// and certificates
+    ///
+    /// Run it once, on the machine of any running coordinator. Without --from, --revoke or
+    /// --nothing-revoked it only lists what is held.
+    FinishRestore(crate::commands::restore::FinishRestore),
 }
 
 #[derive(Debug, Subcommand)]

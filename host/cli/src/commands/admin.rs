@@ -9,7 +9,7 @@ use aureole_client::rest::{KeyRequest, Role, TenantRequest, Timestamp};
 use aureole_node::ApiKey;
 use serde_json::json;
 
-use super::{Context, reverify};
+use super::{Context, restore, reverify};
 use crate::arguments::{Admin, Key, KeyRole, Tenant};
 use crate::print;
 
@@ -43,6 +43,7 @@ pub(crate) async fn run(context: &Context, verb: Admin) -> anyhow::Result<()> {
             print::result(context.output, &trail, print::audit)
         }
         Admin::Reverify { circuit } => reverify::run(context, &circuit).await,
+        Admin::FinishRestore(given) => restore::run(context, given).await,
         Admin::BootstrapKey => {
             let key = ApiKey::fresh().context("the system returned no random bytes for a key")?;
             let made = json!({"key": *key.text(), "hash": key.hash().to_string()});

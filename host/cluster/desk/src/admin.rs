@@ -15,6 +15,10 @@ use aureole_verbs::{
 
 use super::{Desk, Handle, storage};
 
+/// Why a credential is refused between a restore and its end.
+pub const HELD: &str = "the cluster was restored from a backup, which lacks later revocations; its operator must run \
+     `aureole admin finish-restore`";
+
 // === impl Desk ===
 
 impl Handle<Authenticate, Gateway> for Desk {
@@ -23,7 +27,10 @@ impl Handle<Authenticate, Gateway> for Desk {
         _: &Gateway,
         Authenticate { key }: Authenticate,
     ) -> Result<Option<Caller>, Problem> {
-        Ok(self.holder(&key))
+        let now = self.coordinator.now();
+        let caller = self.coordinator.read(|state| holder(state, &key, now));
+        caller.iter().try_for_each(|it| self.check_released(it))?;
+        Ok(caller)
     }
 }
 
@@ -210,10 +217,36 @@ impl Handle<RevokeApiKey> for Desk {
 }
 
 impl Desk {
-    /// The caller that an API key identifies; `None` if the key is unknown, revoked or expired.
+    /// The caller that an API key identifies; `None` if the key is unknown, revoked, expired or held.
     pub fn holder(&self, key: &KeyHash) -> Option<Caller> {
         let now = self.coordinator.now();
-        self.coordinator.read(|state| holder(state, key, now))
+        let caller = self.coordinator.read(|state| holder(state, key, now));
+        caller.filter(|it| self.check_released(it).is_ok())
+    }
+
+    /// Refuses the credentials from before a restore, until the ledger says that it is finished.
+    pub fn hold_credentials(&self, restored_at: Millis) {
+        let _ = self.restored_at.set(restored_at);
+    }
+
+    fn check_released(&self, caller: &Caller) -> Result<(), Problem> {
+        let Some(&at) = self.restored_at.get() else {
+            return Ok(());
+        };
+        let is_held = self.coordinator.read(|state| {
+            let may_be_revoked = match &caller.credential {
+                Credential::Key(id) => state.key(id).is_some_and(|key| key.created_at <= at),
+                // Every other tenant may have been suspended.
+                Credential::Token(_) => caller.tenant != TenantId::default(),
+                Credential::Bootstrap(_) => false,
+            };
+            may_be_revoked && !state.has_finished_restore(at)
+        });
+        if is_held {
+            let detail = format!("this credential is held: {HELD}");
+            return Err(Problem::new(codes::access::UNAUTHENTICATED, detail));
+        }
+        Ok(())
     }
 
     /// Whether the local ledger has a key with this id. A lagging member may not have it yet.
@@ -235,7 +268,7 @@ impl Desk {
             key && state.has_tenant(&caller.tenant) && !state.tenant(&caller.tenant).suspended
         });
         match caller.credential {
-            _ if known => Ok(()),
+            _ if known => self.check_released(caller),
             Credential::Token(_) => {
                 let detail = format!(
                     "the tenant {} does not exist or is suspended; ask your administrator",

@@ -121,6 +121,8 @@ pub struct Parts {
     dispatcher: OnceLock<Dispatcher>,
     /// Has the certificates of the leader's peers, for its health. Unset without TLS.
     credentials: OnceLock<Arc<aureole_authority::Credentials>>,
+    /// When this member's folder was restored. Unset if no restore was unfinished at the start.
+    restored_at: OnceLock<aureole_ledger::Millis>,
     /// Unset in a build without Midnight.
     midnight_params: OnceLock<ceremonies::ParamsSource>,
     /// A lock for each submission in progress, by the id that its task will have.
@@ -199,6 +201,7 @@ impl Desk {
             intake: Arc::default(),
             dispatcher: OnceLock::new(),
             credentials: OnceLock::new(),
+            restored_at: OnceLock::new(),
             midnight_params: OnceLock::new(),
             submitting: Mutex::default(),
             uses: Mutex::default(),

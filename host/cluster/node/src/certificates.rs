@@ -19,6 +19,9 @@ use crate::tls::{
 /// How often the files are read. They have a few kilobytes.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
+const NO_AUTHORITY: &str = "tls.enrol is true, but ca.key is missing, so this coordinator signs and renews no \
+     certificates: copy the key into its folder of certificates, and restart it";
+
 /// The certificates that this process shows, and the authority that it signs with.
 #[derive(Debug, Default)]
 pub(crate) struct OwnCertificates {
@@ -26,6 +29,8 @@ pub(crate) struct OwnCertificates {
     api: Option<Arc<ApiCertificate>>,
     /// Set with `tls.enrol`.
     pub(crate) authority: Option<watch::Receiver<Arc<Authority>>>,
+    /// Whether `tls.enrol` is set, but the authority's key is missing.
+    lacks_authority: bool,
     reloaders: Vec<Reloader>,
 }
 
@@ -56,7 +61,12 @@ impl OwnCertificates {
                 Ok::<_, IdentityError>(credentials.replace(credentials.identity().reload(&folder)?))
             },
         ));
-        if config.tls.enrol {
+        let [_, key] = Authority::files(&config.tls_dir());
+        if config.tls.enrol && !key.exists() {
+            // No backup has the key, and the cluster proves without it.
+            tracing::warn!(file = %key.display(), "{NO_AUTHORITY}");
+            own.lacks_authority = true;
+        } else if config.tls.enrol {
             let folder = config.tls_dir();
             let authority = watch::Sender::new(Arc::new(Authority::load(&folder)?));
             own.authority = Some(authority.subscribe());
@@ -98,6 +108,10 @@ impl OwnCertificates {
         health::add(
             checks,
             self.credentials.as_deref().and_then(health::of_peers),
+        );
+        health::add(
+            checks,
+            self.lacks_authority.then(|| NO_AUTHORITY.to_owned()),
         );
         let refuses = self.reloaders.iter().any(Reloader::refuses);
         let warning = "this process cannot use its new certificate files, see its log";

@@ -10,6 +10,7 @@ use aureole_gateway::ApiKey;
 use crate::config::{Config, ConfigError, Founding, NodeRole};
 use crate::first_key::KEY_FILE;
 use crate::log_key::{self, LogKeyError};
+use crate::private;
 use crate::tls::{
     Authority, AuthorityError, FileError, Identity, Role, write_private, write_public,
 };
@@ -65,6 +66,15 @@ pub enum InitError {
         /// The file.
         path: PathBuf,
     },
+    /// A folder cannot be made.
+    #[error("the folder {} cannot be made", path.display())]
+    Folder {
+        /// The folder.
+        path: PathBuf,
+        /// The system's error.
+        #[source]
+        source: std::io::Error,
+    },
     /// The number of coordinators is not 1, 3, 5 or 7.
     #[error(
         "a cluster cannot have {count} coordinators: give 1, 3, 5 or 7; an even number tolerates no more failures than one fewer"
@@ -114,6 +124,14 @@ pub fn init_cluster(folder: &Path, plan: &Plan) -> Result<NewCluster, InitError>
     let admin = folder.join("admin");
     let _lock = lock(&folder);
     check_unused(&folder, &admin, coordinators.iter().chain(&workers))?;
+    let data = coordinators.iter().chain(&workers);
+    let data = data.map(|config| (&config.data_dir, private::NODE));
+    for (path, own) in data.chain([(&admin, private::KEYS), (&folder, private::KEYS)]) {
+        private::folder(path, own).map_err(|source| InitError::Folder {
+            path: path.clone(),
+            source,
+        })?;
+    }
     let authority = Authority::new()?;
     authority.store(&folder)?;
     authority.issue(Role::Admin, "admin")?.store(&admin)?;

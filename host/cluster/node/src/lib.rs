@@ -27,8 +27,10 @@ pub mod migrations;
 mod node;
 mod open_history;
 mod operator;
+pub mod private;
 mod rates;
 mod relay;
+mod restore;
 #[cfg(test)]
 #[path = "../../desk/src/single.rs"]
 mod single;
@@ -56,4 +58,8 @@ pub use node::{Node, StartError};
 pub use operator::{
     ArchiveReport, CertificateReport, CertificatesReport, ClusterReport, Collection,
     MemberCollection, MemberReport, MoveReport, Operator, OperatorError, RevokeTarget,
+};
+pub use restore::{
+    FinishError, FinishRequest, HeldCredential, RestoreReport, RevokedId, finish_restore,
+    surviving_revocations,
 };

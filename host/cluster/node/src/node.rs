@@ -35,6 +35,7 @@ use crate::first_party::{self, Registration};
 use crate::hot::TaskCache;
 use crate::memory;
 use crate::metrics::{self, Sources};
+use crate::private;
 use crate::relay::{AuthCache, Local, Relay};
 use crate::tls::{
     AuthorityError, Identity, IdentityError, PemError, Role, Transport, TransportError, resolve,
@@ -152,7 +153,7 @@ impl Node {
     /// # Errors
     /// [`StartError`] names what could not be opened or started.
     pub async fn start(config: Config) -> Result<Self, StartError> {
-        make_folder(&config.data_dir)?;
+        make_private(&config.data_dir)?;
         let auth_cache = match config.is(NodeRole::Gateway) {
             true => AuthCache::new(Some(config.bootstrap_key()?), config.tokens()?),
             false => AuthCache::default(),
@@ -279,6 +280,8 @@ impl Node {
         }
         let metrics = collector
             .map(|collector| tokio::spawn(metrics::serve(collector, sources, stop.clone())));
+        // Again, for the entries that the start has made.
+        make_private(&config.data_dir)?;
         let authority =
             |url: &str| Some(tracing::field::display(url.split_once("//")?.1.to_owned()));
         tracing::info!(
@@ -504,6 +507,13 @@ fn sandboxes_config(config: &Config, provers: &ProversConfig) -> SandboxesConfig
     sandboxes
         .with_call_time(call_time)
         .within(provers.limits.memory_bytes)
+}
+
+fn make_private(path: &Path) -> Result<(), StartError> {
+    private::folder(path, private::NODE).map_err(|source| StartError::File {
+        path: path.to_owned(),
+        source,
+    })
 }
 
 fn make_folder(path: &Path) -> Result<(), StartError> {

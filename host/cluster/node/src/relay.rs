@@ -51,6 +51,7 @@ use self::remote::Remote;
 use self::retries::{Retries, Wait, travel_time};
 use crate::certificates::OwnCertificates;
 use crate::desk::Desk;
+use crate::desk::admin::HELD;
 use crate::first_party::{Pending, list_unprepared};
 use crate::health;
 use crate::hot::TaskCache;
@@ -174,7 +175,13 @@ impl Relay {
             tracing::debug!(reason = lost, "no answer from a leader");
             if !retries.pause().await {
                 tracing::warn!(reason = lost, "a request found no leader in time");
-                return Err(no_leader(retries.took()));
+                return Err(match lost.ends_with(HELD) {
+                    true => Problem::new(
+                        codes::node::NO_LEADER,
+                        format!("this gateway is held: {HELD}"),
+                    ),
+                    false => no_leader(retries.took()),
+                });
             }
         }
     }

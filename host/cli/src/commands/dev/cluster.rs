@@ -11,7 +11,7 @@ use std::process::{ExitCode, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
-use aureole_node::{Config, Plan, init_cluster, mark_for_first_party};
+use aureole_node::{Config, Plan, init_cluster, mark_for_first_party, private};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
@@ -72,6 +72,8 @@ pub(super) async fn run(context: &Context, nodes: u32, options: &Dev) -> anyhow:
         true => laid_before(&folder, nodes, workers)?,
         false => lay(&folder, nodes, workers, params.clone())?,
     };
+    private::folder(&folder, private::KEYS)?;
+    private::folder(&laid.admin, private::KEYS)?;
     if let Some(first) = laid.configs.first() {
         mark_for_first_party(&Config::load(first)?, !options.no_plugins && workers > 0)?;
     }

@@ -48,6 +48,7 @@ use crate::metrics::MemberSource;
 use crate::open_history::open_history;
 use crate::post::{self, LedgerOutbox};
 use crate::relay::{DeskService, Local};
+use crate::restore::{self, Hold, HoldGuard};
 use crate::secret::Secret;
 use crate::tls::{Role, Transport};
 use crate::upkeep::UpkeepService;
@@ -69,6 +70,7 @@ pub(super) struct Member {
     checkpoint_signer: CheckpointSigner,
     log_maintainer: LogMaintainer,
     verifications: Verifications,
+    hold: Arc<Hold>,
     listener: Mutex<Option<(SocketAddr, TcpListener)>>,
     link: Link,
     /// Set by a worker in this process, so that checks reuse its children.
@@ -103,6 +105,10 @@ impl Member {
             ..DepotConfig::default()
         };
         let depot = Depot::open_with(&data("depot"), depot)?;
+        let hold = Hold::open(&config.data_dir, transport).map_err(|source| StartError::File {
+            path: config.data_dir.clone(),
+            source,
+        })?;
         let bucket = super::bucket::open(config, log_key.verifier().to_string(), &depot).await?;
         let replicated = Replicated::new(depot, links.clone()).with_bucket(bucket.clone());
         let blobs: SharedBlobs = Arc::new(replicated.clone());
@@ -174,6 +180,7 @@ impl Member {
             checkpoint_signer,
             log_maintainer,
             verifications,
+            hold: Arc::new(hold),
             listener: Mutex::new(listener),
             link,
             checker: None,
@@ -216,7 +223,15 @@ impl Member {
             let following = follow_revocations(self.coordinator.clone(), Arc::clone(credentials));
             tokio::spawn(stop.clone().run_until_cancelled_owned(following));
         }
-        let mut background = vec![];
+        if let Some(restored_at) = self.hold.since() {
+            desk.hold_credentials(restored_at);
+        }
+        let mut background = vec![tokio::spawn(restore::run(
+            self.coordinator.clone(),
+            config.data_dir.clone(),
+            Arc::clone(&self.hold),
+            stop.clone(),
+        ))];
         background.extend(self.post(config, &desk, stop)?);
         let local = Local {
             desk: desk.clone(),
@@ -308,6 +323,9 @@ impl Member {
         let certificates = CertificatesService::server(coordinator.clone(), transport);
         let router = Transport::server()
             .layer(InterceptorLayer::new(Addressee(coordinator.id())))
+            .layer(InterceptorLayer::new(HoldGuard::Certificates(
+                self.hold.clone(),
+            )))
             .add_service(InterceptedService::new(
                 coordinator.raft_service(),
                 members.clone(),
@@ -327,8 +345,11 @@ impl Member {
             .add_service(guarded(coordinator.members_service(), operators.clone()))
             .add_service(guarded(certificates, operators.clone()))
             .add_service(guarded(upkeep, operators))
-            // No guard: a process that joins with a token has no certificate yet.
-            .add_service(OnRuntime::here(EnrolService::server(signer.clone())))
+            // No role is needed: a process that joins with a token has no certificate yet.
+            .add_service(guarded(
+                EnrolService::server(signer.clone()),
+                HoldGuard::Tokens(self.hold.clone()),
+            ))
             .add_service(OnRuntime::here(EnrolService::renewal_server(signer)))
             .add_service(guarded(
                 coordinator.workers_service(),
