@@ -109,7 +109,7 @@ scripts() {
     check "${#all[@]} scripts: shellcheck" shellcheck "${all[@]}"
     # Only the rule runs here, and it opens no connection.
     local url rule=(env "AUREOLE_PLAIN_HTTP=registry:5000, mesh:80" bash scripts/curl-safely.sh)
-    for url in https://proofs.example http://127.0.0.1:8080/ 'http://[::1]' http://mesh:80; do
+    for url in https://proofs.example http://127.0.0.1:8080/ 'http://[::1]' http://mesh:80 http://mesh; do
         check "scripts: a key may go to $url" "${rule[@]}" "$url"
     done
     for url in http://proofs.example proofs.example http://127.0.0.1.example http://localhost@mesh http://mesh:81; do

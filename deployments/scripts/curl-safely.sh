@@ -4,8 +4,9 @@
 
 host=${1#*://}
 host=${host%%/*}
-listed=${AUREOLE_PLAIN_HTTP:-}
-if [[ $1 != https://* && ,${listed// /}, != *",$host,"* ]] \
+listed=,${AUREOLE_PLAIN_HTTP:-},
+listed=${listed// /}
+if [[ $1 != https://* && ${listed//:80,/,} != *",${host%:80},"* ]] \
     && ! [[ $host =~ ^(localhost|127\.[0-9]+\.[0-9]+\.[0-9]+|\[::1\])(:[0-9]+)?$ ]]; then
     echo "$1 has no TLS, so others could read the key: use https://, or set AUREOLE_PLAIN_HTTP=$host" >&2
     exit 2

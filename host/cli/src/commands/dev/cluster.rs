@@ -68,7 +68,7 @@ pub(super) async fn run(context: &Context, nodes: u32, options: &Dev) -> anyhow:
         }
         None => std::path::absolute(folder.join("params"))?,
     };
-    let laid = match folder.join("ca.key").exists() {
+    let laid = match folder.join("ca.pem").exists() {
         true => laid_before(&folder, nodes, workers)?,
         false => lay(&folder, nodes, workers, params.clone())?,
     };
