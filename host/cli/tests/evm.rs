@@ -121,10 +121,12 @@ impl User {
 fn a_bundle_is_verified_with_the_parameters_that_the_program_brings() {
     let user = User::new();
     let document = user.bundle();
-    let ended = user.run(&["verify", "proof"]);
+    user.refuses(&["verify", "proof"], &["NOT verified", "--key"]);
+    let key = document["key_digest"].as_str().unwrap();
+    let ended = user.run(&["verify", "proof", "--key", key]);
     assert_eq!(ended.code, Some(0), "{}", ended.output);
     assert!(ended.output.starts_with("valid\n"), "{}", ended.output);
-    for words in ["sender's choice", "--key", "product = 6\n"] {
+    for words in ["that you named", "product = 6\n"] {
         assert!(ended.output.contains(words), "{}", ended.output);
     }
 
@@ -151,14 +153,15 @@ fn a_bundle_is_verified_with_the_parameters_that_the_program_brings() {
 #[test]
 fn a_bundle_is_valid_only_beside_its_own_calldata() {
     let user = User::new();
-    user.bundle();
+    let document = user.bundle();
     user.import();
     let folder = user.0.path().join("proof");
     let proof = hex::encode(fs::read(folder.join("proof.bin")).unwrap());
     let write = |text: &str| fs::write(folder.join("calldata.hex"), text).unwrap();
     let right = format!("0x{:064x}{proof}", 6);
     write(&format!("{right}\r\n"));
-    assert_eq!(user.run(&["verify", "proof"]).code, Some(0));
+    let key = document["key_digest"].as_str().unwrap();
+    assert_eq!(user.run(&["verify", "proof", "--key", key]).code, Some(0));
     for wrong in [
         format!("0x{:064x}{proof}", 7),
         format!("0x{:064x}{}", 6, "0".repeat(proof.len())),

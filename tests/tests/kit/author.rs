@@ -59,6 +59,7 @@ impl Author {
             .current_dir(self.path())
             .env("PATH", format!("{}:{path}", folder.display()))
             .env("AUREOLE_PARAMS_DIR", params_dir()?)
+            .env("XDG_CACHE_HOME", aureole_tests::cli::cache_dir()?)
             .env("CARGO_TARGET_DIR", checkout()?.join("target/guest"))
             .env("AUREOLE_KEY", KEY)
             .env_remove("AUREOLE_URL")

@@ -77,8 +77,38 @@ fn the_tutorials_reader_forgets_a_copy_forges_a_proof_mends_it_and_uploads() -> 
             told.stdout
         );
     }
-    let published = author.run(&["plugin", "publish", "circles"])?;
-    assert!(published.stderr.contains(&finding), "{}", published.stderr);
+    author
+        .run(&["plugin", "build", "circles", "-o", "circles.wasm"])?
+        .text()?;
+    let registry = std::net::TcpListener::bind("127.0.0.1:0")?;
+    let pushed = format!("circles --to oci://{}/circles", registry.local_addr()?);
+    for what in ["circles", "circles.wasm", &pushed] {
+        let line = format!("plugin publish {what}");
+        let told = author.run(&Vec::from_iter(line.split(' ')))?;
+        let says = |words| told.stderr.contains(words);
+        assert!(
+            told.code == Some(1) && says("can be forged") && says("move apart"),
+            "{what}: {told:?}"
+        );
+    }
+    registry.set_nonblocking(true)?;
+    assert!(registry.accept().is_err(), "the registry was called");
+    let listed = author.json(&["plugin", "list"])?;
+    assert_eq!(listed["plugins"], json!([]));
+    // A malformed file must not switch the search off.
+    author.write("circles/audit.toml", "accepted = 1")?;
+    let told = author.run(&["plugin", "publish", "circles"])?;
+    assert!(
+        told.code == Some(1) && told.stderr.contains("is malformed"),
+        "{told:?}"
+    );
+    fs::remove_file(author.path().join("circles/audit.toml"))?;
+    // The component's file comes without the crate's impossible example, which nothing can accept.
+    let accept = ["--accept", "move apart", "--reason", "a trial"];
+    author
+        .run(&[&["plugin", "fuzz", "circles.wasm"], &accept[..]].concat())?
+        .text()?;
+    author.run(&["plugin", "publish", "circles.wasm"])?.text()?;
 
     author.write(
         "circles/examples/false.json",

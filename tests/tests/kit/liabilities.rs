@@ -112,6 +112,22 @@ fn page_and_package_verify_a_customers_file_and_one_for_ethereum_while_the_node_
     )?
     .text()?;
     aureole(&custodian, "prove range --example --file carried.html")?.text()?;
+    let identity = aureole(&custodian, "member identity ada.secret")?.text()?;
+    fs::write(folder.join("members.txt"), identity)?;
+    for name in ["ballot", "ballot-again"] {
+        let group =
+            format!("member group members.txt -o {name} --question Tea? --option Yes --option No");
+        aureole(&custodian, &group)?.text()?;
+        fs::copy(
+            folder.join(name).join("ballot.json"),
+            folder.join(format!("{name}.json")),
+        )?;
+    }
+    aureole(
+        &custodian,
+        "member vote ada.secret --ballot ballot.json --option No --file vote.json",
+    )?
+    .text()?;
     save_page(&node, folder)?;
     node.stop(Duration::from_secs(60))?;
 

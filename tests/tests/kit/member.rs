@@ -11,11 +11,6 @@ use crate::author::{Author, block, checkout, follow, ran};
 
 const PAGE: &str = "docs/member.md";
 
-fn root(output: &str) -> anyhow::Result<&str> {
-    let root = output.lines().find_map(|line| line.strip_prefix("root "));
-    Ok(root.context("no root was printed")?.trim())
-}
-
 fn shell(author: &Author, script: &str) -> anyhow::Result<String> {
     ran(author.program(Path::new("/bin/sh"))?.args(["-euc", script]))?.text()
 }
@@ -107,6 +102,27 @@ fn a_ballots_tally_leaves_out_other_ballots_unknown_options_and_conflicting_vote
              aureole verify votes/1.json --published group/ballot.json --expect scope={scope}"
         ),
     )?;
+    for (vote, published, code, words) in [
+        (1, "group/ballot.json", 0, "has the published values"),
+        (1, "group", 0, "has the published values"),
+        (1, "swapped.json", 1, "`scope` is"),
+        (5, "group/ballot.json", 1, "`scope` is"),
+        (5, "group", 1, "`scope` is"),
+        (5, "group/published.json", 1, "but no vote"),
+        (6, "group/ballot.json", 1, "no option 3"),
+    ] {
+        let told = author.run(&[
+            "verify",
+            &format!("votes/{vote}.json"),
+            "--published",
+            published,
+        ])?;
+        let said = told.stdout + &told.stderr;
+        assert!(
+            told.code == Some(code) && said.contains(words),
+            "{vote}, {published}: {said}"
+        );
+    }
     let tally = author.json(&["member", "tally", "votes", "--ballot", "group/ballot.json"])?;
     let options = json!([{"name": "Yes", "votes": 0}, {"name": "No", "votes": 1}]);
     assert_eq!(tally["options"], options, "{tally}");
@@ -194,18 +210,14 @@ fn a_group_refuses_a_commitment_of_the_other_kind_and_a_stranger_has_no_path() -
 }
 
 #[test]
-fn the_contract_accepts_a_claim_once_and_only_in_its_scope() -> anyhow::Result<()> {
-    let (_node, author, output) = follow(PAGE, "for Ethereum", true)?;
+fn the_contract_accepts_a_claim_once_and_only_in_its_group_and_scope() -> anyhow::Result<()> {
+    let (_node, author, _) = follow(PAGE, "for Ethereum", true)?;
     let file = shell(
         &author,
         "aureole prove member-evm --example --file it.json >&2; cat it.json",
     )?;
     assert!(!file.contains("\"receipt\""), "the file names its node");
 
-    let check = block(PAGE, "```solidity\n")?.replace("ROOT", root(&output)?);
-    let check = check.replace("LAST_INDEX", "1").replace("SCOPE", "7");
-    let verify = "if (!VERIFIER.verify";
-    author.edit("app/src/App.sol", verify, &format!("{check}{verify}"))?;
     let app = author.path().join("app");
     let tested = ran(forge(&app)?.arg("test"))?.text()?;
     assert!(
@@ -213,12 +225,26 @@ fn the_contract_accepts_a_claim_once_and_only_in_its_scope() -> anyhow::Result<(
         "{tested}"
     );
 
-    author.edit("app/src/App.sol", "[3] != 7", "[3] != 8")?;
-    assert!(
-        ran(forge(&app)?.arg("test"))?
-            .stdout
-            .contains("[FAIL: InvalidProof()]")
-    );
+    shell(
+        &author,
+        "head -1 claimants.txt | aureole member group - --for evm -o own",
+    )?;
+    for (name, group, scope) in [("stranger", "own", 7), ("again", "claimants", 8)] {
+        shell(
+            &author,
+            &format!(
+                "aureole member input ada.secret --group {group} --scope {scope} --message 1 |
+                     aureole prove member-evm --input - -o {name}-claim
+                 aureole circuit contract member-evm --on-node --foundry {name} --proof {name}-claim
+                 cp {name}/test/proof.json app/test/proof.json"
+            ),
+        )?;
+        let tested = ran(forge(&app)?.arg("test"))?.stdout;
+        assert!(
+            tested.contains("[FAIL: OtherGroupOrScope()]"),
+            "{name}: {tested}"
+        );
+    }
     Ok(())
 }
 

@@ -114,6 +114,19 @@ fn only_a_declared_accumulator_may_depend_on_the_sdks_random_bytes() -> anyhow::
         anyhow::Ok(said.contains("lint.undeclared_accumulator"))
     };
     assert!(is_warned()?);
+    let node = aureole_tests::Node::start()?;
+    let publish = || author.run(&["plugin", "publish", "port", "--url", node.url()]);
+    let refusal = publish()?.stderr;
+    let entry = refusal
+        .split_once("add to audit.toml:")
+        .map(|(_, entry)| entry);
+    let entry = entry
+        .and_then(|it| it.split_inclusive("\"WHY\"").next())
+        .unwrap_or_default();
+    assert!(entry.contains("lint.undeclared_accumulator"), "{refusal}");
+    author.write("port/audit.toml", entry)?;
+    publish()?.text()?;
+    author.write("port/audit.toml", "")?;
     let said = tested(
         &author,
         " --no-compare",

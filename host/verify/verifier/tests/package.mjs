@@ -13,7 +13,8 @@ const vector = (/** @type {string} */ name) => readFileSync(`${process.argv[2]}/
 const range = await verify(vector("range"), { expect: { lo: 18, hi: 99n } });
 assert.deepEqual([range.outcome, range.first_party?.plugin], ["verified", "range"]);
 assert.equal((await verify(vector("range"), { expect: { lo: 19 } })).reason?.code, "expectation");
-assert.equal((await verify(vector("look-alike-range").toString())).outcome, "unknown_key");
+const stranger = await verify(vector("look-alike-range").toString());
+assert.deepEqual([stranger.outcome, stranger.reason?.code], ["unknown_key", "unknown_key"]);
 assert.equal((await verify(vector("look-alike-range"), { key: range.key_digest })).reason?.code, "other_key");
 assert.equal((await verify(vector("forgeable"))).reason?.code, "forgeable");
 
@@ -39,6 +40,9 @@ assert.equal((await verify(customer)).reason?.code, "proof");
 for (const name of ["look-alike-liabilities", "look-alike-preimage-evm"]) {
   assert.equal((await verify(vector(name))).outcome, "unknown_key");
 }
+
+assert.equal((await verify(vector("vote"), { published: vector("ballot") })).published, "matches");
+assert.equal((await verify(vector("vote"), { published: vector("ballot-again") })).outcome, "invalid");
 
 await assert.rejects(verify("hello"), /not a proof file/);
 await assert.rejects(verify(vector("range"), Object({ keys: "00" })), /unknown option `keys`/);

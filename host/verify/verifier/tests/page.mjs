@@ -89,6 +89,17 @@ try {
   await page.getByRole("button", { name: "Check again" }).click();
   assert.match(await verdict(), /^invalid: .*not the one asked for/s);
   assert.match(await give(vector("range")), /^verified: .*you named.*lo is 18, as you expected/s);
+  for (const field of ["#expect", "#log", "#key"]) {
+    await page.fill(field, "1");
+    assert.match(await verdict(), /^changed: (?!.*Verified)/s);
+    await page.fill(field, "");
+    assert.match(await give(vector("range")), /^verified: /);
+  }
+
+  await page.setInputFiles("#published", `${folder}/ballot.json`);
+  assert.match(await give(vector("vote")), /^verified: .*published values/s);
+  await page.setInputFiles("#published", `${folder}/ballot-again.json`);
+  assert.match(await verdict(), /^invalid: .*`scope` is .*the ballot has/s);
   assert.deepEqual(complaints, []);
 } finally {
   await browser.close();

@@ -45,6 +45,8 @@ fn a_look_alike_holds_only_for_a_circuit_of_the_senders_choice() {
     let (mut file, real) = (vector("look-alike-range"), vector("range").key_digest);
     let verdict = judge(&file, &anybody());
     assert_eq!(verdict.outcome, Outcome::UnknownKey);
+    assert!(!verdict.holds());
+    assert_eq!(verdict.reason.unwrap().code, ReasonCode::UnknownKey);
     assert_eq!(verdict.first_party, None);
     assert_eq!(judge(&file, &naming(&file.key_digest)).trust, Trust::Named);
     assert_eq!(refusal(&file, &naming(&real)), ReasonCode::OtherKey);
