@@ -108,10 +108,17 @@ const exported = async (task, signal) => {
   return selfVerifyingPage(page, file);
 };
 
-const downloads = (task, circuit, { signal }) => {
+// The node leaves the task out of an anonymous plugin's proof file, so the file's name must not have it either.
+const isAnonymous = (plugin) => !plugin || ["member", "member-evm"].includes(plugin.name)
+  || [plugin.input_schema, plugin.params_schema].some((schema) => (schema?.["x-aureole-anonymous"] ?? false) !== false);
+
+const fileName = (task, plugin) => (isAnonymous(plugin) ? `proof-${task.proof.digest.slice(0, 16)}` : task.id);
+
+const downloads = (task, { circuit, plugin }, { signal }) => {
+  const name = fileName(task, plugin);
   const told = h("div", {});
   const offer = (label, ending, content, kind) => {
-    const control = button(label, () => doing(control, told, async () => save(`${task.id}.${ending}`, await content())), kind);
+    const control = button(label, () => doing(control, told, async () => save(`${name}.${ending}`, await content())), kind);
     return control;
   };
   return [
@@ -122,12 +129,12 @@ const downloads = (task, circuit, { signal }) => {
       offer("Export as a web page", "html", () => exported(task, signal)),
       offer("Download the bare proof", "proof", () => blob(`tasks/${task.id}/proof`, signal)),
       task.receipt && offer("Download the receipt", "receipt.json", async () => `${JSON.stringify(await get(`tasks/${task.id}/receipt`, signal), null, 2)}\n`)),
-    h("p", {}, copyable("the command", `aureole verify ${task.id}.json${circuit?.key_digest ? ` --key ${circuit.key_digest}` : ""}`, "command")),
+    h("p", {}, copyable("the command", `aureole verify ${name}.json${circuit?.key_digest ? ` --key ${circuit.key_digest}` : ""}`, "command")),
     told];
 };
 
-const ethereum = (task, circuit, context) => {
-  const calldata = button("Download the calldata", () => save(`${task.id}.calldata.hex`, task.proof.calldata, "text/plain"), undefined, { id: "download-calldata" });
+const ethereum = (task, { circuit, plugin }, context) => {
+  const calldata = button("Download the calldata", () => save(`${fileName(task, plugin)}.calldata.hex`, task.proof.calldata, "text/plain"), undefined, { id: "download-calldata" });
   return section("On Ethereum", circuit?.contract ? onChain(circuit, context, calldata) : h("div", { class: "buttons" }, calldata));
 };
 
@@ -138,8 +145,8 @@ const proved = (task, sources, context, revoked) => [
   section("Proof",
     facts(["Size", bytes(task.proof.bytes)], ["SHA-256", copyable("the proof's digest", task.proof.digest)],
       ["In the log", task.receipt ? [`leaf ${number(task.receipt.leaf)}, `, link("the log", "receipts")] : "not yet"]),
-    downloads(task, sources.circuit, context), verification(task, context)),
-  task.proof.calldata && ethereum(task, sources.circuit, context)];
+    downloads(task, sources, context), verification(task, context)),
+  task.proof.calldata && ethereum(task, sources, context)];
 
 // Whether the circuit's form has the input of this task.
 const isInForm = (task, draft) => draft?.sent.has(task.id) && draft.sent.get(task.id) === draft.canonical();

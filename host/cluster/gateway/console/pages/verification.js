@@ -47,7 +47,8 @@ const ofReceipt = async (task, circuit, receipt, signal) => {
 const verified = async (task, signal) => {
   const [written, circuit] = await Promise.all([text(`tasks/${task.id}/bundle`, signal), get(`circuits/${task.circuit}`, signal)]);
   const verdict = await verdictOf(written, { key: circuit.key_digest, ceremonies: [task.proof.trusted_ceremony].filter(Boolean), maxWork: Infinity, signal });
-  const { proof, receipt } = JSON.parse(written);
+  // The file of an anonymous plugin has no receipt.
+  const { proof, receipt = task.receipt && await get(`tasks/${task.id}/receipt`, signal) } = JSON.parse(written);
   return { verdict, checks: [...ofProof(task, unbase64(proof), verdict), ...(receipt ? await ofReceipt(task, circuit, receipt, signal) : [])] };
 };
 
@@ -59,9 +60,12 @@ export const verification = (task, context) => {
     put(list);
     if (!found) return;
     const good = found.checks.every((check) => check.ok !== false);
-    put(list, h("p", { class: `verdict ${good ? "good" : "bad"}` }, good ? "All checks passed." : "A check failed."),
-      good && trusted(found.verdict), checklist(found.checks));
-    say(good ? "All checks passed" : "A check failed");
+    // A tenant chooses a key by submitting a task. An administrator also sees the tasks of others.
+    const isChosen = Boolean(found.verdict.first_party) || task.tenant === context.me.tenant;
+    const [tone, words] = !good ? ["bad", "A check failed."] : isChosen ? ["good", "All checks passed."]
+      : ["", "The proof fits its circuit. Another tenant chose that circuit, so its claim may be false."];
+    put(list, h("p", { class: `verdict ${tone}` }, words), good && isChosen && trusted(found.verdict), checklist(found.checks));
+    say(words);
   }, undefined, { id: "verify" });
   return h("div", {}, h("div", { class: "buttons" }, go), told, list);
 };
