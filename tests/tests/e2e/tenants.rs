@@ -6,10 +6,11 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, ensure};
 use aureole_client::rest::{
-    CircuitRequest, KeyRequest, Quotas, Role, Sharing, TaskRequest, TaskState, TenantRequest,
-    Timestamp, WebhookRequest,
+    CircuitRequest, KeyRequest, Naming, PluginSettingsRequest, Quotas, Role, Sharing, TaskRequest,
+    TaskState, TenantRequest, Timestamp, WebhookRequest,
 };
 use aureole_client::{Client, Error, TaskQuery};
+use aureole_handmade::{Constant, multiply};
 use aureole_tests::http::{self, Answer};
 use aureole_tests::{
     KEY, MERKLE_REQUEST, Node, Options, Receiver, client_of, eventually, key_of, preimage_input,
@@ -519,5 +520,38 @@ async fn names_and_revocations_of_verifying_keys_are_each_tenants_own() -> anyho
         (&*act.act, &*act.tenant, &*act.actor) == ("verifying_key_revoked", "acme", &KEY[..20]),
         "{act:?}"
     );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_shared_name_stays_with_its_first_owner_until_the_tenant_moves_it() -> anyhow::Result<()>
+{
+    let node = Node::with_plugins(&[]).await?;
+    let customer = client_of(node.url(), "customer", Role::Author).await?;
+    let mut offers = Vec::new();
+    for (owner, version) in [("vendor", "0.1.0"), ("stranger", "9.9.9")] {
+        let owner = client_of(node.url(), owner, Role::Author).await?;
+        let mut plugin = Constant::new("product", multiply().0, multiply().1);
+        version.clone_into(&mut plugin.version);
+        let uploaded = owner.upload_plugin(plugin.build().into(), WAIT, |_, _| {});
+        let (digest, with) = (uploaded.await?.0.digest, vec!["customer".to_owned()]);
+        owner
+            .share_plugin(&digest, &Sharing::Shared { with })
+            .await?;
+        offers.push((owner, digest));
+    }
+    let [(vendor, vendors), (_, strangers)] = &offers[..] else {
+        anyhow::bail!("two offers were made");
+    };
+    let meant = async |name| customer.plugin(name, Duration::ZERO).await;
+    ensure!(meant("product").await?.digest == *vendors);
+    vendor.retire_plugin(vendors).await?;
+    for name in ["product", "product@9.9.9"] {
+        let refused = meant(name).await.err().context("it was not refused")?;
+        ensure!(refused.to_string().contains("plugin default"), "{refused}");
+    }
+    let choice = PluginSettingsRequest::naming(Naming::Pinned);
+    customer.configure_plugin(strangers, &choice).await?;
+    ensure!(meant("product").await?.digest == *strangers);
     Ok(())
 }

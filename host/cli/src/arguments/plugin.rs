@@ -56,6 +56,7 @@ pub(crate) enum Plugin {
     /// Choose the version that a plugin's bare name means
     ///
     /// The name then stays with that version, whatever is uploaded later. Choose an earlier one to roll back.
+    /// The digest of a plugin that another tenant shares with yours moves the name to that tenant.
     Default {
         /// NAME@VERSION or digest; with --newest, NAME
         plugin: String,

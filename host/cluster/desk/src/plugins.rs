@@ -221,7 +221,7 @@ impl Desk {
     /// Resolves a plugin reference for a caller. A bare name means the default version, or else
     /// the newest one in any state.
     /// A plugin that the caller may not see is reported as unknown. So is
-    /// a name that several other tenants share with the caller.
+    /// a shared plugin whose name stands for another owner.
     pub(super) fn plugin_record(
         &self,
         caller: &Caller,
@@ -253,8 +253,9 @@ impl Desk {
         found.ok_or_else(|| {
             let detail = match self.is_ambiguous(caller, reference) {
                 true => format!(
-                    "several tenants share a plugin `{reference}` with yours: refer to it by \
-                     its digest, as GET /api/v1/plugins lists it"
+                    "another tenant shares a plugin `{reference}` with yours, but the name does not \
+                     stand for that tenant. If you trust the plugin, refer to it by its digest, or \
+                     move the name with `aureole plugin default DIGEST`"
                 ),
                 // A component has no name until it has been inspected.
                 false => match self.inspecting(caller) {
@@ -311,7 +312,7 @@ impl Desk {
         })
     }
 
-    /// Whether a reference failed to resolve because it matches several plugins.
+    /// Whether a reference failed to resolve although a shared plugin has that name.
     fn is_ambiguous(&self, caller: &Caller, reference: &rest::PluginRef) -> bool {
         let rest::PluginRef::Name { name, version } = reference else {
             return false;

@@ -1,7 +1,9 @@
 //! A plugin's settings, and the checks before its upload or sharing.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_ledger::{Digest, Naming, PendingUploads, PluginRecord, PluginSettings, commands};
+use aureole_ledger::{
+    Digest, NAME_OWNERS_LEVEL, Naming, PendingUploads, PluginRecord, PluginSettings, commands,
+};
 use aureole_verbs::{Caller, ConfigurePlugin, GetPluginSettings, PreflightPlugin};
 
 use super::circuits::usable;
@@ -33,6 +35,16 @@ impl Handle<ConfigurePlugin> for Desk {
         let component = match (&plugin, naming, change.use_only) {
             // The upload may follow later.
             (rest::PluginRef::Digest(bytes), Some(Naming::Standby), None) => {
+                Digest::from_bytes(*bytes)
+            }
+            // The tenant moves a shared name to this plugin's owner.
+            (rest::PluginRef::Digest(bytes), Some(Naming::Pinned), None)
+                if self.coordinator.read(|state| {
+                    state.is_offered_to(&caller.tenant, &Digest::from_bytes(*bytes))
+                }) =>
+            {
+                let permitted = self.coordinator.permits(NAME_OWNERS_LEVEL);
+                permitted.map_err(|error| not_committed(&error))?;
                 Digest::from_bytes(*bytes)
             }
             _ => {

@@ -71,7 +71,7 @@ pub use problem::{Problem, codes};
 pub use published::{Revocation, VerifyingKeyName, VerifyingKeyVersion};
 pub use quota::{CORE_WINDOW_MS, Holdings, PendingUploads, QuotaItem, Quotas, Usage};
 pub use settings::{Naming, PluginSettings, compare_defaults};
-pub use state::{CeremonyParams, State, Submitted};
+pub use state::{CeremonyParams, NAME_OWNERS_LEVEL, State, Submitted};
 pub use steady::{Reading, SteadyClock};
 pub use task::{
     Accepted, Attempt, Lease, Priority, Reservation, Stage, TaskKind, TaskPhase, TaskRecord,

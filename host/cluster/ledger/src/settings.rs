@@ -68,7 +68,8 @@ impl State {
     /// Returns each version of one name with the naming that holds for a tenant.
     ///
     /// Any tenant with the bytes can become an owner. So only the tenant itself decides among its own
-    /// versions, and only the publishing owners decide among public ones.
+    /// versions, only the publishing owners among public ones, and only the name's owners among
+    /// shared ones.
     pub(crate) fn with_namings<'a>(
         &self,
         tenant: &TenantId,
@@ -81,8 +82,11 @@ impl State {
             if are_own {
                 return of(tenant);
             }
-            let deciding = plugin.sharers(tenant).filter(|owner| {
-                !are_public || plugin.holders.get(*owner) == Some(&Visibility::Public)
+            let facts = plugin.facts.as_ref();
+            let owners = facts.and_then(|facts| self.name_owners(tenant, &facts.name));
+            let deciding = plugin.sharers(tenant).filter(|owner| match are_public {
+                true => plugin.holders.get(*owner) == Some(&Visibility::Public),
+                false => owners.is_none_or(|owners| owners.contains(*owner)),
             });
             deciding.map(of).max().unwrap_or_default()
         };

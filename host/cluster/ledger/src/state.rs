@@ -9,6 +9,7 @@ mod depths;
 mod index;
 mod key_names;
 mod listed;
+mod name_owners;
 mod outbox;
 mod queue;
 mod readers;
@@ -26,6 +27,7 @@ use self::index::Index;
 pub(crate) use self::index::LeasedResources;
 pub(crate) use self::key_names::KeyNames;
 pub use self::listed::Submitted;
+pub use self::name_owners::NAME_OWNERS_LEVEL;
 pub(crate) use self::outbox::OutboxFacts;
 use self::outbox::OutboxIndex;
 pub(crate) use self::queue::{Lane, QueueKey, TenantQueue};
@@ -133,6 +135,8 @@ pub(crate) struct Facts {
     pub(crate) restores_finished: Millis,
     /// The certificates of members and of removed members, and those that renewals by hand have replaced.
     pub(crate) holders: Holders,
+    /// The owners that shared names stand for.
+    pub(crate) name_owners: name_owners::NameOwners,
 }
 
 /// A ceremony's public parameters, for circuits of up to 2^k rows.

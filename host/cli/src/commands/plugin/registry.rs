@@ -38,7 +38,7 @@ pub(super) async fn list(context: &Context, signer: Option<&str>) -> anyhow::Res
     for versions in list.plugins.chunk_by(|a, b| a.name == b.name) {
         if let ([first, _, ..], Output::Text) = (versions, context.output)
             && let Some(name) = &first.name
-            // A name that several tenants share means none of their plugins.
+            // A shared name may mean none of them.
             && let Ok(meant) = client.plugin(name, Duration::ZERO).await
             && meant.state == PluginState::Ready
         {
@@ -119,8 +119,10 @@ pub(super) async fn default(context: &Context, plugin: &str, newest: bool) -> an
         let change = PluginSettingsRequest::naming(Naming::Pinned);
         client.configure_plugin(plugin, &change).await?;
     }
-    let meant = client.plugin(plugin, Duration::ZERO).await?;
-    let name = meant.name.as_deref().context("the plugin has no name")?;
+    let chosen = client.plugin(plugin, Duration::ZERO).await?;
+    let name = chosen.name.as_deref().context("the plugin has no name")?;
+    // Another tenant's plugin gives the name to its owner, who chooses the version.
+    let meant = client.plugin(name, Duration::ZERO).await?;
     if let Some(warning) = left_behind(
         before.and_then(|it| it.sharing).as_ref(),
         meant.sharing.as_ref(),

@@ -5,7 +5,9 @@ use serde::{Deserialize, Serialize};
 use super::tenants::check_actor;
 use super::{Step, WeighCircuit, within};
 use crate::limits::SUBJECT_BYTES_MAX;
-use crate::{Act, ArchiveMark, Millis, Outcome, REVOCATION_LEVEL, State, TenantId};
+use crate::{
+    Act, ArchiveMark, Millis, NAME_OWNERS_LEVEL, Outcome, REVOCATION_LEVEL, State, TenantId,
+};
 
 /// Records an administrative act that was done outside the ledger: to members, disks or
 /// certificates. A sender that missed the answer repeats the command with the same time, and the
@@ -111,6 +113,7 @@ impl RaiseLevel {
         }
         let could_revoke = facts.level >= REVOCATION_LEVEL;
         let had_spares = facts.level >= WeighCircuit::LEVEL;
+        let had_name_owners = facts.level >= NAME_OWNERS_LEVEL;
         facts.level = self.level.max(facts.level);
         if !had_spares && state.has_spares() {
             state.find_spares();
@@ -120,6 +123,9 @@ impl RaiseLevel {
         }
         if !could_revoke && state.level() >= REVOCATION_LEVEL {
             state.find_early_tokens();
+        }
+        if !had_name_owners && state.level() >= NAME_OWNERS_LEVEL {
+            state.find_name_owners();
         }
         Ok(Outcome::LevelRaised)
     }

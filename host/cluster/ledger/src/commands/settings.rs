@@ -5,11 +5,15 @@ use serde::{Deserialize, Serialize};
 use super::Step;
 use super::tenants::check_actor;
 use crate::limits::AWAITED_PLUGINS_MAX;
-use crate::{Act, Digest, Millis, Naming, Outcome, PluginSettings, Refusal, State, TenantId};
+use crate::{
+    Act, Digest, Millis, NAME_OWNERS_LEVEL, Naming, Outcome, PluginSettings, Refusal, State,
+    TenantId,
+};
 
 /// Changes [`PluginSettings`]. An absent field keeps its value.
 ///
 /// A tenant may put a component on standby before it uploads it, so that the upload moves no name.
+/// A tenant that pins a plugin which is shared with it moves the name to that plugin's owner.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConfigurePlugin {
     /// The plugin.
@@ -35,6 +39,20 @@ impl ConfigurePlugin {
         let (component, tenant) = (&self.component, &self.tenant);
         check_actor(&self.actor)?;
         state.check_active(tenant)?;
+        if (self.naming, self.use_only) == (Some(Naming::Pinned), None)
+            && state.level() >= NAME_OWNERS_LEVEL
+            && state.is_offered_to(tenant, component)
+        {
+            state.check_default_key(component)?;
+            if state.move_name(tenant, component) {
+                let settings = PluginSettings {
+                    naming: Naming::Pinned,
+                    ..PluginSettings::default()
+                };
+                self.record(state, settings);
+            }
+            return Ok(Outcome::PluginConfigured);
+        }
         let configured = state
             .facts()
             .plugin_settings
@@ -75,15 +93,19 @@ impl ConfigurePlugin {
         };
         if settings != before {
             state.update_settings(tenant, component, |it| *it = settings);
-            let act = Act::PluginConfigured {
-                component: *component,
-                settings,
-            };
-            let trail = &mut state.facts_mut().trail;
-            trail.add(self.now, &self.actor, tenant.clone(), act);
+            self.record(state, settings);
         }
         state.pass_over_revoked(meanings);
         Ok(Outcome::PluginConfigured)
+    }
+
+    fn record(&self, state: &mut State, settings: PluginSettings) {
+        let act = Act::PluginConfigured {
+            component: self.component,
+            settings,
+        };
+        let trail = &mut state.facts_mut().trail;
+        trail.add(self.now, &self.actor, self.tenant.clone(), act);
     }
 }
 
@@ -96,7 +118,7 @@ impl State {
             .is_some_and(|plugin| plugin.holders.contains_key(tenant))
     }
 
-    pub(super) fn name_of(&self, component: &Digest) -> Option<&str> {
+    pub(crate) fn name_of(&self, component: &Digest) -> Option<&str> {
         Some(&self.plugin(component)?.facts.as_ref()?.name)
     }
 }

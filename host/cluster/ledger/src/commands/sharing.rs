@@ -73,6 +73,7 @@ impl SharePlugin {
         if let Some(shown) = plugin.and_then(|plugin| plugin.holders.get_mut(tenant)) {
             shown.clone_from(&self.visibility);
         }
+        state.bind_name(component, tenant, &self.visibility);
         state.drop_readers(component, tenant);
         state.release_public(component);
         let act = Act::PluginShared {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::State;
+use super::{NAME_OWNERS_LEVEL, State};
 use crate::plugin::compare_versions;
 use crate::{
     AttemptRef, AuditEntry, Digest, Holdings, KeyId, KeyRecord, Naming, PluginRecord, PluginState,
@@ -200,21 +200,22 @@ impl State {
         named.map(of).chain(offered).filter(|it| !it.is_empty())
     }
 
-    /// Says whether a name, or a version of it, is ambiguous for a tenant, because several other
-    /// tenants share plugins under it.
+    /// Says whether other tenants share plugins under a name, or a version of it, that it does not
+    /// mean for a tenant.
     pub fn is_ambiguous(&self, tenant: &TenantId, name: &str, version: Option<&str>) -> bool {
-        are_of_several(&self.called(tenant, name, version), tenant)
+        self.offered(tenant, name, version).len() < self.called(tenant, name, version).len()
     }
 
-    /// Returns the plugin that another tenant shares under a name, or nothing if several tenants
-    /// share one. Otherwise the newest sharing, or a higher version, could replace another tenant's
-    /// plugin.
+    /// Returns the plugins that the name's owner shares under it. Before names have owners, it returns
+    /// nothing if several tenants share one.
     fn offered(&self, tenant: &TenantId, name: &str, version: Option<&str>) -> Vec<&PluginRecord> {
-        let called = self.called(tenant, name, version);
-        match are_of_several(&called, tenant) {
-            true => Vec::new(),
-            false => called,
+        let mut called = self.called(tenant, name, version);
+        if self.level() >= NAME_OWNERS_LEVEL {
+            called.retain(|plugin| self.has_shared_name(tenant, plugin));
+        } else if are_of_several(&called, tenant) {
+            called.clear();
         }
+        called
     }
 
     /// Returns the plugins that other tenants share with a tenant under a name. It scans every

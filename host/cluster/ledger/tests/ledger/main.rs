@@ -34,6 +34,7 @@ mod retries;
 mod room;
 mod schedule;
 mod settings;
+mod shared_names;
 mod spares;
 mod steady;
 mod tasks;

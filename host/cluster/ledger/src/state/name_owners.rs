@@ -1,0 +1,127 @@
+//! Which other tenant a shared name stands for.
+//!
+//! Sharing needs no consent. So a name stays with the first owner that shared it with a tenant,
+//! also after that owner has unshared or retired its plugins. Only the tenant itself moves it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::State;
+use crate::{Digest, PluginRecord, TenantId, Visibility};
+
+/// The level from which a shared name stays with its first owner.
+pub const NAME_OWNERS_LEVEL: u32 = 13;
+
+/// A shared plugin has the name only if all of these owners share it. They are several if the
+/// ledger cannot tell who was first, or a chosen component has several sharers.
+type Owners = BTreeSet<TenantId>;
+
+/// An entry is never removed.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct NameOwners {
+    /// The owner that last made a plugin of each name public.
+    published: BTreeMap<String, TenantId>,
+    /// By the tenant that uses them: the names that were shared with it.
+    shared: BTreeMap<TenantId, BTreeMap<String, Owners>>,
+}
+
+impl State {
+    /// Returns the owners that a shared name stands for.
+    pub(crate) fn name_owners(&self, tenant: &TenantId, name: &str) -> Option<&Owners> {
+        self.facts.name_owners.shared.get(tenant)?.get(name)
+    }
+
+    /// Says whether a plugin is shared with a tenant by the owners that its name stands for.
+    pub(crate) fn has_shared_name(&self, tenant: &TenantId, plugin: &PluginRecord) -> bool {
+        let facts = plugin.facts.as_ref();
+        let owners = facts.and_then(|facts| self.name_owners(tenant, &facts.name));
+        let shares = |owner| plugin.sharers(tenant).any(|sharer| sharer == owner);
+        owners.is_some_and(|owners| owners.iter().all(shares))
+    }
+
+    /// Gives a plugin's name to the owner that shares it, for each tenant to which the name is new.
+    pub(crate) fn bind_name(&mut self, component: &Digest, owner: &TenantId, shared: &Visibility) {
+        if self.level() >= NAME_OWNERS_LEVEL {
+            self.bind_names(&[(*component, owner.clone(), shared.clone())]);
+        }
+    }
+
+    /// Binds the names of the shares that exist, or ended by a retirement, when the cluster reaches
+    /// the level.
+    pub(crate) fn find_name_owners(&mut self) {
+        let mut shares = Vec::new();
+        // The retired ones first, so that a current publisher replaces a former one.
+        for (component, owners) in &self.facts.readers.retired {
+            let kept = owners.iter();
+            shares.extend(kept.map(|(owner, (_, it))| (*component, owner.clone(), it.clone())));
+        }
+        for plugin in self.plugins() {
+            let owners = plugin.holders.iter();
+            shares.extend(owners.map(|(owner, it)| (plugin.component, owner.clone(), it.clone())));
+        }
+        self.bind_names(&shares);
+    }
+
+    /// Binds the names of shares that count as made at the same time.
+    fn bind_names(&mut self, shares: &[(Digest, TenantId, Visibility)]) {
+        let mut offers = BTreeMap::<(&TenantId, String), Owners>::new();
+        for (component, owner, shared) in shares {
+            let Some(name) = self.name_of(component).map(str::to_owned) else {
+                continue;
+            };
+            match shared {
+                Visibility::Private => {}
+                Visibility::Public => {
+                    self.facts.name_owners.published.insert(name, owner.clone());
+                }
+                Visibility::Shared(tenants) => {
+                    for tenant in tenants {
+                        let owners = offers.entry((tenant, name.clone())).or_default();
+                        owners.insert(owner.clone());
+                    }
+                }
+            }
+        }
+        for ((tenant, name), sharers) in offers {
+            // A name that the tenant has used for its own plugins, or that was public, is not new.
+            let own = self.facts.names.get(tenant);
+            let own = own.filter(|own| own.contains_key(&name)).map(|_| tenant);
+            let NameOwners { published, shared } = &mut self.facts.name_owners;
+            let earlier = own.or_else(|| published.get(&name));
+            let owners = earlier.map_or(sharers, |owner| Owners::from([owner.clone()]));
+            let names = shared.entry(tenant.clone()).or_default();
+            names.entry(name).or_insert(owners);
+        }
+    }
+
+    /// Returns the owners that share another's plugin with a tenant by naming that tenant.
+    fn offerers(&self, tenant: &TenantId, component: &Digest) -> Owners {
+        let plugin = self
+            .plugin(component)
+            .filter(|_| !self.owns(tenant, component));
+        let holders = plugin.into_iter().flat_map(|plugin| &plugin.holders);
+        holders
+            .filter(|(_, shared)| matches!(shared, Visibility::Shared(to) if to.contains(tenant)))
+            .map(|(owner, _)| owner.clone())
+            .collect()
+    }
+
+    /// Says whether a tenant may move a name to the owner of this plugin.
+    pub fn is_offered_to(&self, tenant: &TenantId, component: &Digest) -> bool {
+        !self.offerers(tenant, component).is_empty()
+    }
+
+    /// Moves a name to the owners that offer this plugin to a tenant. Returns whether it moved.
+    pub(crate) fn move_name(&mut self, tenant: &TenantId, component: &Digest) -> bool {
+        let plugin = self.plugin(component);
+        let moves = plugin.is_some_and(|plugin| !self.has_shared_name(tenant, plugin));
+        let Some(name) = self.name_of(component).filter(|_| moves).map(str::to_owned) else {
+            return false;
+        };
+        let owners = self.offerers(tenant, component);
+        let names = self.facts.name_owners.shared.entry(tenant.clone());
+        names.or_default().insert(name, owners);
+        true
+    }
+}
