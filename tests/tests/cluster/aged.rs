@@ -27,7 +27,7 @@ const AGE: Duration = Duration::from_secs(2 * 60 * 60);
 const SNAPSHOT_ENTRIES: u32 = 20;
 
 /// Proofs by the ids of their tasks.
-type Proofs = BTreeMap<String, Vec<u8>>;
+pub(crate) type Proofs = BTreeMap<String, Vec<u8>>;
 
 /// The database to which finished tasks move at once.
 struct Archive {
@@ -84,7 +84,7 @@ fn object_of(proof: &[u8]) -> String {
 }
 
 /// Makes every blob old, and collects the unused ones.
-async fn collect(cluster: &Cluster) -> anyhow::Result<()> {
+pub(crate) async fn collect(cluster: &Cluster) -> anyhow::Result<()> {
     for name in cluster.coordinators() {
         let blobs = cluster.server(&name)?.data_dir().join("depot/blobs");
         for folder in blobs.read_dir()? {
@@ -102,7 +102,7 @@ async fn collect(cluster: &Cluster) -> anyhow::Result<()> {
 }
 
 /// Commits so many commands that the log is purged, and a new member never applies the old tasks.
-async fn snapshot(cluster: &Cluster) -> anyhow::Result<()> {
+pub(crate) async fn snapshot(cluster: &Cluster) -> anyhow::Result<()> {
     let leader = cluster.leader().await?;
     let client = cluster.client(&leader)?;
     for weight in 1..=3 * SNAPSHOT_ENTRIES {
@@ -134,7 +134,7 @@ async fn reports(cluster: &Cluster, name: &str, missing: u64, lost: u64) -> anyh
 }
 
 /// At the moment when a member reports no missing blobs, its disk or the object store has these proofs.
-async fn has_all(cluster: &Cluster, name: &str, proofs: &Proofs) -> anyhow::Result<()> {
+pub(crate) async fn has_all(cluster: &Cluster, name: &str, proofs: &Proofs) -> anyhow::Result<()> {
     reports(cluster, name, 0, 0).await?;
     for (task, proof) in proofs {
         let stored = match cluster.minio() {

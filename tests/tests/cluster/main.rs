@@ -22,6 +22,7 @@ mod drain;
 mod fairness;
 mod files;
 mod hangs;
+mod history;
 mod kills;
 mod large;
 mod losses;

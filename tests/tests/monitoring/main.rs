@@ -251,7 +251,7 @@ fn health(cluster: &Cluster, name: &str) -> anyhow::Result<(bool, bool)> {
 }
 
 #[tokio::test]
-async fn a_cluster_without_an_archive_lets_nothing_wait_for_it_and_each_process_tells_its_health()
+async fn a_cluster_without_postgres_reports_its_archive_and_each_process_tells_its_health()
 -> anyhow::Result<()> {
     let layout = Layout {
         metrics: true,
@@ -259,14 +259,13 @@ async fn a_cluster_without_an_archive_lets_nothing_wait_for_it_and_each_process_
         ..Layout::default()
     };
     let mut cluster = Cluster::start(layout).await?;
-    // Finished tasks fill the ledger there, and that is no reason to wake anybody.
     let page = eventually("a leader's page", || async {
         let page = http::get(cluster.metrics(&cluster.leader().await?)?, "/metrics")?;
         let page = String::from_utf8(page.body)?;
         Ok(page.contains("\naureole_tasks_running ").then_some(page))
     })
     .await?;
-    assert!(!page.contains("aureole_archive_"), "{page}");
+    assert!(page.contains("aureole_archive_waiting_tasks"), "{page}");
     // A coordinator without a gateway has no other address to ask either.
     let file = cluster.server("c3")?.config();
     let config = std::fs::read_to_string(&file)?;

@@ -123,16 +123,13 @@ impl Handle<ListActs> for Desk {
             let acts = state.audit().filter(seen).take(wanted).map(act_view);
             (acts.collect::<Vec<rest::AuditEntry>>(), oldest)
         });
-        let members = self.coordinator.member_count();
-        if acts.len() < wanted
-            && let Some(archive) = self.history.archive_of(members)
-        {
+        if acts.len() < wanted {
             let older = aureole_store::ActFilter {
                 tenant: (caller.role != Role::Admin).then(|| caller.tenant.to_string()),
                 before: oldest.into_iter().chain(before).min(),
                 limit: u32::try_from(wanted - acts.len()).unwrap_or(limit),
             };
-            let archived = archive.acts(&older).await;
+            let archived = self.whole_archive().await?.acts(&older).await;
             let archived =
                 archived.map_err(|error| storage(&error, "the archive cannot be read"))?;
             for act in archived {

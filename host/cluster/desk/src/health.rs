@@ -19,7 +19,7 @@ use aureole_store::{ArchiveError, Depot, Space};
 use aureole_verbs::{Gateway, GetChecks};
 use tokio::sync::watch;
 
-use crate::history::{History, UnusableArchive, missing, recognise};
+use crate::history::{History, UnusableArchive, recognise, wait_for_copy};
 use crate::{Desk, Handle};
 
 /// A leader commits commands.
@@ -101,7 +101,7 @@ pub async fn of(
         if of_leader.iter().any(|check| check.name == LEADER) {
             checks.retain(|check| check.name != LEADER);
         }
-        // If the leader has no archive either, its check says so.
+        // If the leader's archive fails too, its check says so.
         if let Some(leaders) = of_leader.iter_mut().find(|it| it.name == ARCHIVE && it.ok)
             && let Some(own) = of_follower(&desk.history, &desk.coordinator).await
         {
@@ -218,22 +218,22 @@ pub async fn of_follower(history: &History, coordinator: &Coordinator) -> Option
     if coordinator.is_leading() {
         return None;
     }
-    let why = match history.archive_of(coordinator.member_count()) {
-        None => missing(coordinator).map(|_| "is not configured on")?,
-        Some(archive) => {
-            let asked = async {
-                archive.ping().await?;
-                recognise(coordinator, archive).await
-            };
-            match tokio::time::timeout(ARCHIVE_TIMEOUT, asked).await {
-                Ok(Ok(_)) => return None,
-                Ok(Err(UnusableArchive::Archive(ArchiveError::ReadOnly))) => "is read-only for",
-                Ok(Err(UnusableArchive::Archive(_) | UnusableArchive::Claim(_))) | Err(_) => {
-                    "does not answer"
-                }
-                Ok(Err(_)) => "is not the cluster's archive on",
-            }
+    let archive = history.archive();
+    let asked = async {
+        archive.ping().await?;
+        if !wait_for_copy(coordinator, archive).await? {
+            recognise(coordinator, archive).await?;
         }
+        Ok::<(), UnusableArchive>(())
+    };
+    let why = match tokio::time::timeout(ARCHIVE_TIMEOUT, asked).await {
+        Ok(Ok(())) => return None,
+        Ok(Err(UnusableArchive::Archive(ArchiveError::ReadOnly))) => "is read-only for",
+        Err(_) if !history.is_shared() => "is not copied yet, or archive.url is missing, on",
+        Ok(Err(UnusableArchive::Archive(_) | UnusableArchive::Claim(_))) | Err(_) => {
+            "does not answer"
+        }
+        Ok(Err(_)) => "is not the cluster's archive on",
     };
     let told =
         format!("{why} this coordinator: finished tasks will wait in the ledger if it leads");
@@ -277,16 +277,12 @@ fn members(members: &[MemberStatus]) -> Option<Check> {
 
 /// Whether the archive works, and whether the ledger has room for more finished tasks.
 async fn archive(desk: &Desk) -> Vec<Check> {
-    let members = desk.coordinator.member_count();
-    let (finished, known) = desk
-        .coordinator
-        .read(|state| (state.finished_count(), state.archive().is_some()));
-    let kept = desk.history.buffer_tasks();
-    let full = desk.history.is_nearly_full(finished, members, known);
-    let buffer = buffer(finished, kept, full);
-    let Some(archive) = desk.history.archive_of(members) else {
-        return no_archive(&desk.coordinator, kept, buffer);
-    };
+    let finished = desk.coordinator.read(|state| state.finished_count());
+    let buffer = buffer(finished, desk.history.buffer_tasks(&desk.coordinator));
+    if desk.history.waits_for_upgrade(&desk.coordinator) {
+        return vec![check(ARCHIVE, true, UPGRADING.to_owned()), buffer];
+    }
+    let archive = desk.history.archive();
     let asked = async {
         archive.ping().await?;
         recognise(&desk.coordinator, archive).await
@@ -319,24 +315,9 @@ async fn archive(desk: &Desk) -> Vec<Check> {
     [state, buffer].into_iter().chain(known).collect()
 }
 
-/// The archive checks of a coordinator that has no archive configured. If the cluster has one, this
-/// coordinator is misconfigured, and keeps finished tasks in the ledger.
-fn no_archive(coordinator: &Coordinator, kept: u64, buffer: Check) -> Vec<Check> {
-    match missing(coordinator) {
-        Some(unknown) => vec![
-            check(ARCHIVE, false, ABSENT.to_owned()),
-            buffer,
-            check(ARCHIVE_KNOWN, false, unknown.to_string()),
-        ],
-        None => {
-            let told = format!("none: the ledger keeps the newest {kept} finished tasks");
-            vec![check(ARCHIVE, true, told)]
-        }
-    }
-}
-
-/// The cluster has an archive, but this coordinator's configuration lacks it.
-const ABSENT: &str = "is not configured on this coordinator: finished tasks wait in the ledger";
+/// Some member's build keeps no copy of the archive.
+const UPGRADING: &str =
+    "begins when every coordinator is upgraded: finished tasks wait in the ledger";
 
 /// The archive answers, but is not the cluster's.
 const UNUSED: &str = "is not the cluster's archive: finished tasks wait in the ledger";
@@ -350,9 +331,10 @@ const WRITES_FAIL: &str = "does not take writes: finished tasks wait in the ledg
 /// The archive is unreachable. The cause is logged.
 const WAITING: &str = "does not answer: finished tasks wait in the ledger";
 
-fn buffer(finished: u64, room: u64, nearly_full: bool) -> Check {
+/// Fails from 90% of the room.
+fn buffer(finished: u64, room: u64) -> Check {
     let figures = format!("{finished} finished tasks in the ledger, room for {room}");
-    check(ARCHIVE_BUFFER, !nearly_full, figures)
+    check(ARCHIVE_BUFFER, finished < room - room / 10, figures)
 }
 
 fn ledger(member: Option<&Coordinator>, heard: &LeaderReport) -> Check {

@@ -1,14 +1,10 @@
 //! Where finished tasks are archived, and what happens while the archive is unavailable.
 //!
-//! | group | archive | the ledger holds | when it is full |
-//! |---|---|---|---|
-//! | one coordinator | SQLite below the data directory, or PostgreSQL | tasks that ended in the last hour, at most `ledger_tasks` | submissions are refused until the archive answers |
-//! | larger, with PostgreSQL | PostgreSQL, written by the leader | likewise | likewise |
-//! | larger, without | none | the newest `buffer_tasks` | the oldest are forgotten |
+//! The archive is PostgreSQL, or else a SQLite file on each coordinator. The ledger holds the tasks
+//! that ended in the last hour, at most `ledger_tasks`. While the archive takes none, they wait in
+//! the ledger, and at `buffer_tasks` submissions are refused. No task is ever dropped to make room.
 //!
-//! A single coordinator with a SQLite archive accepts no further member, because that member could
-//! not read the file. An archive other than the one recorded in the ledger is treated as
-//! unavailable (see `known`).
+//! An archive other than the one recorded in the ledger is treated as unavailable (see `known`).
 
 mod claim;
 mod known;
@@ -18,12 +14,23 @@ use std::time::{Duration, Instant};
 
 use aureole_api::{Problem, codes};
 use aureole_coordinator::Coordinator;
-use aureole_ledger::TaskId;
-use aureole_store::{
-    ArchiveError, ArchivePlace, ArchivedTask, Cache, Retention, SharedArchive, open_archive,
-};
+use aureole_ledger::limits::AUDIT_WAITING_MAX;
+use aureole_ledger::{Command, State, TaskId, Visibility};
+use aureole_store::{Archive as _, ArchivedTask, Cache, Retention, SharedArchive, SqliteArchive};
 
-pub use self::known::{AcceptedRoots, ArchiveRoots, UnusableArchive, missing, recognise};
+pub use self::known::{AcceptedRoots, ArchiveRoots, UnusableArchive, recognise, wait_for_copy};
+use crate::{Desk, no_history};
+
+/// The level from which coordinators keep copies of a SQLite archive.
+const COPIES_LEVEL: u32 = 13;
+
+/// How long a reader waits for this coordinator's copy of the archive. Missed batches arrive within
+/// milliseconds; a whole history may take minutes, and callers should not hang for that.
+pub const COPY_PATIENCE: Duration = Duration::from_secs(3);
+
+/// Further room for finished tasks in a cluster with copies, unless writes fail. A cluster from
+/// before there were copies has `buffer_tasks` in its ledger, and must go on proving in its upgrade.
+const UPGRADE_TASKS: u64 = 100_000;
 
 /// How long a failed write counts. The leader tries again within 25 s; a former leader does not.
 const FAILED_WRITE_COUNTS: Duration = Duration::from_secs(40);
@@ -34,9 +41,9 @@ pub struct History(Arc<Parts>);
 
 #[derive(Debug)]
 struct Parts {
-    archive: Option<SharedArchive>,
-    /// Whether every member sees the same archive.
-    shared: bool,
+    archive: SharedArchive,
+    /// This coordinator's file: the archive itself, or the one that was used before PostgreSQL.
+    file: Option<SqliteArchive>,
     retention: Retention,
     ledger_tasks: u64,
     buffer_tasks: u64,
@@ -48,45 +55,52 @@ struct Parts {
 // === impl History ===
 
 impl History {
-    /// Opens the archive at `place`. The numbers are `archive.ledger_tasks` and
-    /// `archive.buffer_tasks`.
-    pub async fn open(
-        place: Option<ArchivePlace>,
+    /// Takes the configured archive and this coordinator's file, which may be the same. The numbers
+    /// are `archive.ledger_tasks` and `archive.buffer_tasks`.
+    pub fn new(
+        archive: SharedArchive,
+        file: Option<SqliteArchive>,
         retention: Retention,
         ledger_tasks: u64,
         buffer_tasks: u64,
         cache: Option<Cache>,
-    ) -> Result<Self, ArchiveError> {
-        let archive = match &place {
-            Some(place) => Some(open_archive(place).await?),
-            None => {
-                tracing::warn!(
-                    kept = buffer_tasks,
-                    "archive.url is not set: the ledger keeps the newest finished tasks, older ones are \
-                     forgotten"
-                );
-                None
-            }
-        };
-        Ok(Self(Arc::new(Parts {
+    ) -> Self {
+        Self(Arc::new(Parts {
             archive,
-            shared: matches!(place, Some(ArchivePlace::Postgres(_))),
+            file,
             retention,
             ledger_tasks,
             buffer_tasks,
             cache,
             failed_write: Mutex::default(),
-        })))
+        }))
     }
 
-    /// The archive, if this process has one.
-    pub fn archive(&self) -> Option<&SharedArchive> {
-        self.0.archive.as_ref()
+    /// The configured archive.
+    pub fn archive(&self) -> &SharedArchive {
+        &self.0.archive
     }
 
-    /// Returns the archive, if a group of this size can use it.
-    pub fn archive_of(&self, members: usize) -> Option<&SharedArchive> {
-        self.archive().filter(|_| self.0.shared || members == 1)
+    /// This coordinator's SQLite file, if it has one.
+    pub fn file(&self) -> Option<&SqliteArchive> {
+        self.0.file.as_ref()
+    }
+
+    /// Whether the archive is a database that all coordinators share.
+    pub fn is_shared(&self) -> bool {
+        self.archive().as_file().is_none()
+    }
+
+    /// Whether the archive is a file of which other coordinators have copies.
+    pub fn has_copies(&self, coordinator: &Coordinator) -> bool {
+        !self.is_shared() && coordinator.member_count() > 1
+    }
+
+    /// Whether finished tasks stay in the ledger because some member's build keeps no copy. As the
+    /// leader, that member could not show an archived task.
+    pub fn waits_for_upgrade(&self, coordinator: &Coordinator) -> bool {
+        self.has_copies(coordinator)
+            && coordinator.read(|state| state.level() < COPIES_LEVEL && state.archive().is_none())
     }
 
     /// Looks up a task that is not in the ledger. `None` is definite: it is never based on a wrong
@@ -99,17 +113,18 @@ impl History {
         coordinator: &Coordinator,
         id: TaskId,
     ) -> Result<Option<ArchivedTask>, UnusableArchive> {
-        let Some(archive) = self.archive() else {
-            return missing(coordinator).map_or(Ok(None), Err);
-        };
-        let found = archive.task(id).await?;
-        if found.is_none() {
-            // Check after the read, to detect a database that was swapped meanwhile. This costs one
-            // more row for each missing task. Caching the check would trust a swapped database for
-            // a while.
-            recognise(coordinator, archive).await?;
+        let archive = self.archive();
+        if let Some(found) = archive.task(id).await? {
+            return Ok(Some(found));
         }
-        Ok(found)
+        if wait_for_copy(coordinator, archive).await? {
+            return Ok(archive.task(id).await?);
+        }
+        // Check after the read, to detect a database that was swapped meanwhile. This costs one
+        // more row for each missing task. Caching the check would trust a swapped database for
+        // a while.
+        recognise(coordinator, archive).await?;
+        Ok(None)
     }
 
     /// Records whether writes to the archive fail, for the health check.
@@ -141,22 +156,18 @@ impl History {
         self.0.ledger_tasks
     }
 
-    /// The most finished tasks that the ledger may hold.
-    pub fn buffer_tasks(&self) -> u64 {
-        self.0.buffer_tasks
+    /// The most finished tasks that the ledger may hold now.
+    pub fn buffer_tasks(&self, coordinator: &Coordinator) -> u64 {
+        match self.has_copies(coordinator) && !self.writes_fail() {
+            true => self.0.buffer_tasks + UPGRADE_TASKS,
+            false => self.0.buffer_tasks,
+        }
     }
 
-    /// Whether finished tasks wait for an archive: this coordinator's, or one that the ledger
-    /// records but this coordinator is not configured with. Without either, the oldest tasks are
-    /// dropped.
-    fn waits(&self, members: usize, known: bool) -> bool {
-        known || self.archive_of(members).is_some()
-    }
-
-    /// Refuses a submission while the buffer of tasks waiting for the archive is full. A group that
-    /// never had an archive drops the oldest tasks instead.
-    pub fn admit(&self, finished: u64, members: usize, known: bool) -> Result<(), Problem> {
-        if !self.waits(members, known) || finished < self.0.buffer_tasks {
+    /// Refuses a submission while the buffer of tasks waiting for the archive is full.
+    pub fn admit(&self, coordinator: &Coordinator) -> Result<(), Problem> {
+        let finished = coordinator.read(State::finished_count);
+        if finished < self.buffer_tasks(coordinator) {
             return Ok(());
         }
         let detail = format!(
@@ -165,15 +176,80 @@ impl History {
         Err(Problem::new(codes::node::ARCHIVE_BEHIND, detail))
     }
 
-    /// Whether the buffer of tasks waiting for the archive is at least 90% full.
-    pub fn is_nearly_full(&self, finished: u64, members: usize, known: bool) -> bool {
-        self.waits(members, known) && finished >= self.0.buffer_tasks - self.0.buffer_tasks / 10
-    }
-
     /// Closes the archive.
     pub async fn close(&self) {
-        if let Some(archive) = self.archive() {
-            archive.close().await;
+        self.archive().close().await;
+        if let Some(file) = self.file() {
+            file.close().await;
         }
+    }
+}
+
+// === impl Desk ===
+
+impl Desk {
+    /// Returns the archive for a list, once it has all that the ledger has forgotten.
+    pub(crate) async fn whole_archive(&self) -> Result<&SharedArchive, Problem> {
+        let archive = self.history.archive();
+        let waited = wait_for_copy(&self.coordinator, archive).await;
+        waited.map(|_| archive).map_err(|why| no_history(&why))
+    }
+}
+
+/// Refuses a tenant's audited change while many audit entries wait for the archive. Otherwise one
+/// tenant's changes could push the entries of the others out of the ledger. An unsharing and the
+/// acts of administrators always pass, and have the other half of the room.
+pub(crate) fn admit_act(state: &State, command: &Command) -> Result<(), Problem> {
+    let is_limited = match command {
+        Command::SharePlugin(share) => share.visibility != Visibility::Private,
+        Command::ConfigurePlugin(_) | Command::RetirePlugin(_) => true,
+        _ => false,
+    };
+    if !is_limited || state.unarchived_acts().count() < AUDIT_WAITING_MAX / 2 {
+        return Ok(());
+    }
+    let detail = format!(
+        "{} or more audit entries wait for the archive; try again later",
+        AUDIT_WAITING_MAX / 2
+    );
+    Err(Problem::new(codes::node::ARCHIVE_BEHIND, detail))
+}
+
+#[cfg(test)]
+mod tests {
+    //! When a tenant's audited changes are refused.
+
+    use aureole_ledger::commands::{ArchiveActs, RecordAct, SharePlugin};
+    use aureole_ledger::{Act, Digest, TenantId};
+
+    use super::*;
+
+    #[test]
+    fn a_tenant_cannot_push_waiting_audit_entries_out_of_the_ledger() {
+        let share = |visibility| {
+            Command::from(SharePlugin {
+                component: Digest::of(b"component"),
+                tenant: TenantId::default(),
+                visibility,
+                actor: "author".to_owned(),
+                now: 0,
+            })
+        };
+        let (mut state, mut at) = (State::new(), 0);
+        while admit_act(&state, &share(Visibility::Public)).is_ok() {
+            at += 1;
+            assert!(at < AUDIT_WAITING_MAX as u64, "no change was refused");
+            let (blobs, bytes, failed) = (0, 0, 0);
+            let act = Act::BlobsCollected {
+                blobs,
+                bytes,
+                failed,
+            };
+            let actor = "operator".to_owned();
+            let _ = state.apply(&RecordAct { act, actor, at }.into());
+        }
+        assert!(admit_act(&state, &share(Visibility::Private)).is_ok());
+        let _ = state.apply(&ArchiveActs { through: at }.into());
+        assert!(admit_act(&state, &share(Visibility::Public)).is_ok());
     }
 }

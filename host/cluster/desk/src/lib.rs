@@ -222,6 +222,9 @@ impl Desk {
 
     /// Proposes a command and turns a refusal into the problem a caller sees.
     async fn propose(&self, command: impl Into<Command>) -> Result<Outcome, Problem> {
+        let command = command.into();
+        self.coordinator
+            .read(|state| history::admit_act(state, &command))?;
         match self.coordinator.propose(command).await {
             Ok(Outcome::Refused(refusal)) => Err(refused(&refusal)),
             Ok(outcome) => Ok(outcome),

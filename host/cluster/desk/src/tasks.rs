@@ -129,12 +129,10 @@ impl Handle<ListTasks> for Desk {
             Sort::Newest | Sort::Oldest => filter.state.is_none_or(rest::TaskState::is_final),
             Sort::Ended => live.len() < limit,
         };
-        let page = match self.history.archive().filter(|_| asked) {
-            Some(archive) => archive
-                .list(&archived)
-                .await
+        let page = match asked {
+            true => (self.whole_archive().await?.list(&archived).await)
                 .map_err(|error| storage(&error, "the archive cannot be read"))?,
-            None => Page {
+            false => Page {
                 tasks: Vec::new(),
                 next: None,
             },
@@ -246,11 +244,7 @@ impl Desk {
         if let Some(first) = self.repeated(caller, idempotency)? {
             return self.submitted(caller, first).await;
         }
-        let (finished, known) = self
-            .coordinator
-            .read(|state| (state.finished_count(), state.archive().is_some()));
-        let members = self.coordinator.member_count();
-        self.history.admit(finished, members, known)?;
+        self.history.admit(&self.coordinator)?;
         let circuit = self.ensure_circuit(caller, &resolved).await?;
         self.admit_proof(caller, &circuit)?;
         let input = Arc::unwrap_or_clone(input);

@@ -13,8 +13,17 @@ use crate::{ArchiveId, State};
 pub struct ArchiveMark {
     /// The archive's id.
     pub archive: ArchiveId,
-    /// The counter: how many times records were moved into the archive.
+    /// The counter. It rises whenever records are moved into the archive.
     pub through: u64,
+}
+
+// === impl ArchiveMark ===
+
+impl ArchiveMark {
+    /// Says whether a database with this mark has all the history of one with the `other` mark.
+    pub fn includes(self, other: Self) -> bool {
+        self.archive == other.archive && self.through >= other.through
+    }
 }
 
 // === impl State ===

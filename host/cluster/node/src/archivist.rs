@@ -3,9 +3,12 @@
 //! A task's record moves to the archive some time after the task ends. Only then does the ledger
 //! forget it, so it stays in the ledger while the archive is down. Administrative acts are archived
 //! too, and never expire. Tasks older than the retention policy allows are removed. Only the leader
-//! does this, and only with the archive that the ledger knows. The keys of inputs are removed
-//! elsewhere, by each member's upkeep.
+//! moves tasks, and only to the archive that the ledger knows. Without PostgreSQL, each member keeps
+//! its own copy of the archive up to date, and expires the tasks in it. The keys of inputs are
+//! removed elsewhere, by each member's upkeep.
 
+mod copies;
+mod import;
 mod sweep;
 
 use std::error::Error;
@@ -15,14 +18,16 @@ use aureole_coordinator::Coordinator;
 use aureole_ledger::commands::{ArchiveActs, ForgetTasks, MarkArchive};
 use aureole_ledger::limits::AUDIT_BATCH;
 use aureole_ledger::{ArchiveMark, AuditEntry, Millis, Outcome, State, TaskKind, TaskRecord};
-use aureole_store::{ArchivedAct, ArchivedTask, SharedArchive};
+use aureole_store::{Archive as _, ArchivedAct, ArchivedTask};
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 use tokio_util::sync::CancellationToken;
 
+pub(crate) use self::copies::Copies;
+use self::import::import;
 use self::sweep::Sweeper;
 use crate::desk::Desk;
 use crate::desk::admin::act_view;
-use crate::history::{UnusableArchive, missing, recognise};
+use crate::history::{UnusableArchive, recognise};
 use crate::upkeep::causes;
 
 /// How often finished tasks are moved to the archive.
@@ -38,6 +43,11 @@ const KEEP_MS: Millis = 60 * 60 * 1000;
 
 /// Tasks moved in one round of the loop; the ledger's limit for one command.
 const BATCH_MAX: usize = 128;
+
+/// A leader numbers its batches from the index of its own entry in the Raft log, shifted by this many
+/// bits. So its numbers are above those that any earlier leader used, even for batches that it never
+/// committed. A leader could fail for months without using them up.
+const BATCH_BITS: u32 = 20;
 
 /// How long the oldest finished task is overdue. A task should be in the archive [`KEEP_MS`] plus
 /// one round after its end.
@@ -59,28 +69,49 @@ enum BatchOutcome {
 /// Moves finished tasks, one batch after the other, and remembers whether that works.
 struct Archiver {
     desk: Desk,
+    copies: Option<Copies>,
     sweeper: Sweeper,
     /// The backoff, while the archive is failing.
     failing: Option<ExponentialBackoff>,
     /// The last logged reason for not using the archive, so that it is logged only once.
     logged: Option<String>,
+    /// Likewise for this member's file being behind.
+    logged_copy: Option<String>,
+}
+
+/// What the leader's writes of one round share.
+struct Round<'a> {
+    desk: &'a Desk,
+    /// Present if the archive is a file.
+    copies: Option<&'a Copies>,
+    /// The term and the index of the leader's last entry before the round.
+    term: u64,
+    index: u64,
 }
 
 /// Runs until `stop` is cancelled.
-pub(crate) async fn run(desk: Desk, stop: CancellationToken) {
+pub(crate) async fn run(desk: Desk, copies: Option<Copies>, stop: CancellationToken) {
     let mut archiver = Archiver {
         sweeper: Sweeper::new(desk.history.clone()),
         desk,
+        copies: copies.clone(),
         failing: None,
         logged: None,
+        logged_copy: None,
     };
-    loop {
-        let pause = archiver.pause();
-        tokio::select! {
-            () = stop.cancelled() => return,
-            () = tokio::time::sleep(pause) => archiver.round().await,
+    let wanted = || async {
+        match &copies {
+            Some(copies) => copies.file.wanted().await,
+            None => std::future::pending().await,
         }
-    }
+    };
+    let rounds = async {
+        loop {
+            let is_wanted = tokio::time::timeout(archiver.pause(), wanted()).await;
+            archiver.round(is_wanted.is_ok()).await;
+        }
+    };
+    stop.run_until_cancelled(rounds).await;
 }
 
 // === impl Archiver ===
@@ -94,55 +125,114 @@ impl Archiver {
         }
     }
 
-    /// Runs one round, if this member is the leader.
-    async fn round(&mut self) {
-        let coordinator = &self.desk.coordinator;
+    /// Runs one round. It `is_wanted` if a reader or the leader waits for this member's file.
+    async fn round(&mut self, is_wanted: bool) {
+        let desk = self.desk.clone();
+        let (coordinator, archive) = (&desk.coordinator, desk.history.archive());
+        self.catch_up(is_wanted).await;
         // A new leader's state may lag behind the log, and a wrong archive could then pass for the
         // cluster's.
         if !coordinator.is_leading() || coordinator.linearizable().await.is_err() {
             self.failing = None;
+            // Afterwards this member's clock follows the leader's.
+            if !desk.history.is_shared()
+                && self.sweeper.is_due()
+                && coordinator.caught_up().await.is_ok()
+            {
+                self.sweeper.sweep(archive, coordinator.now()).await;
+            }
             return;
         }
-        let desk = self.desk.clone();
-        let members = desk.coordinator.member_count();
-        let Some(archive) = desk.history.archive_of(members) else {
-            self.log_once(missing(&desk.coordinator).map(|why| causes(&why)));
-            while forget_oldest(&desk.coordinator, desk.history.buffer_tasks()).await {}
+        let Some((term, index)) = coordinator.own_entry() else {
             return;
         };
-        if !self.recognises(archive).await {
-            return self.start_backoff();
+        if desk.history.waits_for_upgrade(coordinator) {
+            return;
         }
-        if !move_acts(&desk, archive).await {
+        let copies = self.copies.clone().filter(|_| !desk.history.is_shared());
+        let round = Round {
+            desk: &desk,
+            copies: copies.as_ref(),
+            term,
+            index,
+        };
+        if !self.recognises(&round).await {
             return self.start_backoff();
         }
         loop {
-            match move_batch(&desk, archive).await {
+            // Before each batch, so that a flood of tasks does not hold the acts up.
+            if !move_acts(&round).await {
+                return self.start_backoff();
+            }
+            match move_batch(&round).await {
                 BatchOutcome::More => self.reset_backoff(),
                 BatchOutcome::Nothing => break self.reset_backoff(),
                 BatchOutcome::Failed => return self.start_backoff(),
             }
         }
-        if desk.coordinator.is_leading() {
-            self.sweeper.sweep(archive, desk.coordinator.now()).await;
+        if coordinator.is_leading() {
+            self.sweeper.sweep(archive, coordinator.now()).await;
         }
     }
 
+    /// Fetches the history that this member's file lacks.
+    async fn catch_up(&mut self, is_wanted: bool) {
+        let (coordinator, history) = (&self.desk.coordinator, &self.desk.history);
+        let Some(copies) = self
+            .copies
+            .as_ref()
+            .filter(|_| coordinator.member_count() > 1)
+        else {
+            return;
+        };
+        let is_behind = match (coordinator.read(State::archive), copies.file.mark().await) {
+            // Beside PostgreSQL, a file counts only until its history has moved there.
+            (Some(known), Ok(own)) => {
+                !own.includes(known) && (own.archive == known.archive || !history.is_shared())
+            }
+            _ => false,
+        };
+        if !is_behind && (!is_wanted || coordinator.is_leading()) {
+            return;
+        }
+        let why = copies.catch_up().await.err().map(|why| causes(&why));
+        if let Some(why) = &why {
+            if self.logged_copy.as_ref() != Some(why) {
+                tracing::warn!(why, "this coordinator's copy of the history is behind");
+            }
+            // Waiting readers would start the next attempt at once.
+            tokio::time::sleep(PAUSE_MIN).await;
+        }
+        self.logged_copy = why;
+    }
+
     /// Whether this is the cluster's archive. If the ledger knows no archive yet, it records this
-    /// one.
-    async fn recognises(&mut self, archive: &SharedArchive) -> bool {
-        let coordinator = &self.desk.coordinator;
+    /// one. If the history is in this member's file, it moves it to a newly configured database.
+    async fn recognises(&mut self, round: &Round<'_>) -> bool {
+        let (coordinator, history) = (&round.desk.coordinator, &round.desk.history);
         let claimed = async {
-            let mark = recognise(coordinator, archive).await?;
-            let claimed = self.desk.history.claim(coordinator).await;
+            let mut found = recognise(coordinator, history.archive()).await;
+            if let (Err(UnusableArchive::Another { .. }), Some(file)) = (&found, history.file())
+                && import(history, file, coordinator).await?
+            {
+                tracing::info!("the history has moved: archive.sqlite is no longer used");
+                // From now on a copy of the database from before the move is detected.
+                round.raise_mark().await;
+                found = recognise(coordinator, history.archive()).await;
+            }
+            let mark = found?;
+            let claimed = history.claim(coordinator).await;
             if matches!(claimed, Err(UnusableArchive::Archive(_))) {
-                self.desk.history.set_writes_fail(true);
+                history.set_writes_fail(true);
             }
             claimed.map(|()| mark)
         };
         let mark = match claimed.await {
             Ok(mark) => mark,
             Err(why) => {
+                if history.has_copies(coordinator) {
+                    history.set_writes_fail(true);
+                }
                 self.log_once(Some(causes(&why)));
                 return false;
             }
@@ -150,7 +240,7 @@ impl Archiver {
         self.logged = None;
         if MarkState::of(coordinator) == MarkState::Unrecorded {
             tracing::info!(archive = %mark.archive, "the cluster stores its history in this archive from now on");
-            return record_mark(&self.desk, mark).await;
+            return round.record_mark(mark).await == BatchOutcome::More;
         }
         true
     }
@@ -215,50 +305,90 @@ impl MarkState {
     }
 }
 
-/// Raises the archive's mark after a write, and records it in the ledger before the ledger forgets
-/// the written data. From then on, an older copy of the database is detected.
-async fn raise_mark(desk: &Desk, archive: &SharedArchive) -> BatchOutcome {
-    let known = match MarkState::of(&desk.coordinator) {
-        MarkState::Unsupported => return BatchOutcome::More,
-        MarkState::Unrecorded => return BatchOutcome::Nothing,
-        MarkState::Recorded(known) => known,
-    };
-    match archive.raise_mark(known).await {
-        Ok(Some(mark)) => match record_mark(desk, mark).await {
-            true => BatchOutcome::More,
-            // The leader changed, or an operator accepted another archive. The next round checks
-            // again.
-            false => BatchOutcome::Nothing,
-        },
-        Ok(None) => {
-            tracing::error!("the archive was replaced by another database or by an older copy");
-            BatchOutcome::Failed
-        }
-        Err(error) => {
+// === impl Round ===
+
+impl Round<'_> {
+    /// Stores a batch in the archive and raises the mark.
+    async fn store(&self, acts: &[ArchivedAct], tasks: &[ArchivedTask]) -> BatchOutcome {
+        let (coordinator, history) = (&self.desk.coordinator, &self.desk.history);
+        let archive = history.archive();
+        let stored = async {
+            if let Some(copies) = self.copies.filter(|_| history.has_copies(coordinator)) {
+                let mut mark = copies.file.mark().await?;
+                mark.through = self.index << BATCH_BITS;
+                copies.file.take_mark(mark).await?;
+            }
+            match tasks.is_empty() {
+                true => archive.put_acts(acts).await,
+                false => archive.put_tasks(tasks).await,
+            }
+        };
+        if let Err(error) = stored.await {
             let error: &dyn Error = &error;
-            tracing::error!(error, "cannot raise the archive's mark");
-            desk.history.set_writes_fail(true);
-            BatchOutcome::Failed
+            let (acts, tasks) = (acts.len(), tasks.len());
+            tracing::error!(error, acts, tasks, "cannot write to the archive");
+            history.set_writes_fail(true);
+            return BatchOutcome::Failed;
+        }
+        self.raise_mark().await
+    }
+
+    /// Raises the archive's mark after a write, and records it in the ledger before the ledger
+    /// forgets the written data. From then on, an older copy of the database is detected.
+    async fn raise_mark(&self) -> BatchOutcome {
+        let history = &self.desk.history;
+        let known = match MarkState::of(&self.desk.coordinator) {
+            MarkState::Unsupported => return BatchOutcome::More,
+            MarkState::Unrecorded => return BatchOutcome::Nothing,
+            MarkState::Recorded(known) => known,
+        };
+        match history.archive().raise_mark(known).await {
+            Ok(Some(mark)) => self.record_mark(mark).await,
+            Ok(None) => {
+                tracing::error!("the archive was replaced by another database or by an older copy");
+                BatchOutcome::Failed
+            }
+            Err(error) => {
+                let error: &dyn Error = &error;
+                tracing::error!(error, "cannot raise the archive's mark");
+                history.set_writes_fail(true);
+                BatchOutcome::Failed
+            }
         }
     }
-}
 
-/// Records the archive's mark in the ledger.
-async fn record_mark(desk: &Desk, mark: ArchiveMark) -> bool {
-    let noted = desk.coordinator.propose(MarkArchive { mark }).await;
-    match noted {
-        Ok(Outcome::ArchiveMarked { noted }) => noted,
-        Ok(_) => false,
-        Err(error) => {
-            let error: &dyn Error = &error;
-            tracing::warn!(error, "cannot record the archive's mark in the ledger");
-            false
+    /// Records the archive's mark in the ledger, once a majority of the files has reached it.
+    async fn record_mark(&self, mark: ArchiveMark) -> BatchOutcome {
+        let coordinator = &self.desk.coordinator;
+        if let Some(copies) = self.copies
+            && !copies.spread(mark).await
+        {
+            tracing::warn!("too few coordinators copied the history: it stays in the ledger");
+            self.desk.history.set_writes_fail(true);
+            return BatchOutcome::Failed;
+        }
+        let noted = coordinator.propose(MarkArchive { mark }).await;
+        // After another leader's term, the copies' marks may be higher without this batch.
+        let is_same_term = coordinator
+            .own_entry()
+            .is_some_and(|(term, _)| term == self.term);
+        match noted {
+            Ok(Outcome::ArchiveMarked { noted: true }) if is_same_term => BatchOutcome::More,
+            // The leader changed, or an operator accepted another archive. The next round checks
+            // again.
+            Ok(_) => BatchOutcome::Nothing,
+            Err(error) => {
+                let error: &dyn Error = &error;
+                tracing::warn!(error, "cannot record the archive's mark in the ledger");
+                BatchOutcome::Nothing
+            }
         }
     }
 }
 
 /// Moves a batch of finished tasks to the archive.
-async fn move_batch(desk: &Desk, archive: &SharedArchive) -> BatchOutcome {
+async fn move_batch(round: &Round<'_>) -> BatchOutcome {
+    let desk = round.desk;
     let now = desk.coordinator.now();
     let keep = desk.history.ledger_tasks();
     let batch: Vec<TaskRecord> = desk.coordinator.read(|state| {
@@ -288,17 +418,7 @@ async fn move_batch(desk: &Desk, archive: &SharedArchive) -> BatchOutcome {
     if rows.is_empty() {
         return BatchOutcome::Failed;
     }
-    if let Err(error) = archive.put_tasks(&rows).await {
-        let error: &dyn Error = &error;
-        tracing::error!(
-            error,
-            tasks = rows.len(),
-            "cannot write tasks to the archive"
-        );
-        desk.history.set_writes_fail(true);
-        return BatchOutcome::Failed;
-    }
-    match raise_mark(desk, archive).await {
+    match round.store(&[], &rows).await {
         BatchOutcome::More => {}
         stopped @ (BatchOutcome::Nothing | BatchOutcome::Failed) => return stopped,
     }
@@ -311,7 +431,8 @@ async fn move_batch(desk: &Desk, archive: &SharedArchive) -> BatchOutcome {
 
 /// Copies new administrative acts to the archive and records that in the ledger. Returns whether
 /// the archive accepted them.
-async fn move_acts(desk: &Desk, archive: &SharedArchive) -> bool {
+async fn move_acts(round: &Round<'_>) -> bool {
+    let desk = round.desk;
     loop {
         let batch: Vec<AuditEntry> = desk.coordinator.read(|state| {
             let waiting = state.unarchived_acts();
@@ -321,17 +442,7 @@ async fn move_acts(desk: &Desk, archive: &SharedArchive) -> bool {
             return true;
         };
         let acts: Vec<ArchivedAct> = batch.iter().filter_map(act_row).collect();
-        if let Err(error) = archive.put_acts(&acts).await {
-            let error: &dyn Error = &error;
-            tracing::error!(
-                error,
-                acts = acts.len(),
-                "cannot write administrative acts to the archive"
-            );
-            desk.history.set_writes_fail(true);
-            return false;
-        }
-        match raise_mark(desk, archive).await {
+        match round.store(&acts, &[]).await {
             BatchOutcome::More => {}
             BatchOutcome::Nothing => return true,
             BatchOutcome::Failed => return false,
@@ -354,29 +465,6 @@ fn act_row(entry: &AuditEntry) -> Option<ArchivedAct> {
         tenant: entry.tenant.to_string(),
         document: serde_json::to_value(act_view(entry)).ok()?,
     })
-}
-
-/// Forgets the oldest finished tasks of a group without an archive. Returns whether there may be
-/// more. If the group has an archive and only this leader's configuration lacks it, the tasks wait
-/// for another leader, or for an operator who accepts the loss.
-async fn forget_oldest(coordinator: &Coordinator, keep: u64) -> bool {
-    if missing(coordinator).is_some() {
-        return false;
-    }
-    let batch: Vec<TaskRecord> = coordinator.read(|state| {
-        let more = state.finished_count().saturating_sub(keep);
-        let more = usize::try_from(more).unwrap_or(BATCH_MAX).min(BATCH_MAX);
-        state.finished_tasks().take(more).cloned().collect()
-    });
-    if batch.is_empty() {
-        return false;
-    }
-    tracing::warn!(
-        tasks = batch.len(),
-        kept = keep,
-        "finished tasks are forgotten: there is no archive"
-    );
-    forget(coordinator, &batch).await && batch.len() == BATCH_MAX
 }
 
 async fn forget(coordinator: &Coordinator, batch: &[TaskRecord]) -> bool {
@@ -430,71 +518,11 @@ async fn row(desk: &Desk, record: &TaskRecord) -> Option<ArchivedTask> {
 
 #[cfg(test)]
 mod tests {
-    //! When tasks are archived without marks, and when none are forgotten. `tests/` covers the move
-    //! itself.
-    #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+    //! When tasks are archived without marks. `tests/` covers the move itself.
 
-    use aureole_ledger::commands::{FailAttempt, LeaseTask, MarkArchive, RegisterPlugin};
-    use aureole_ledger::{Act, ArchiveId, Command, Digest, Problem, TaskId, TenantId, WorkerId};
+    use aureole_ledger::ArchiveId;
 
     use super::*;
-    use crate::enrol::tests::SingleCoordinator;
-
-    /// Ends a task: the inspection of a component that is not a plugin.
-    async fn ended(coordinator: &Coordinator, task: TaskId) {
-        let (worker, now) = (WorkerId::new("inspector").unwrap(), coordinator.now());
-        for command in [
-            Command::from(RegisterPlugin {
-                component: Digest::of(b"component"),
-                bytes: 1,
-                task,
-                now,
-                tenant: TenantId::default(),
-            }),
-            Command::from(LeaseTask {
-                task,
-                attempt: 1,
-                worker: worker.clone(),
-                expires_at: u64::MAX,
-                now,
-                threads: 1,
-                memory_bytes: 0,
-                speculative: false,
-            }),
-            Command::from(FailAttempt {
-                task,
-                attempt: 1,
-                worker,
-                problem: Problem::new("plugin.description", "it has none"),
-                retryable: false,
-                now,
-            }),
-        ] {
-            let outcome = coordinator.propose(command).await.unwrap();
-            assert!(!matches!(outcome, Outcome::Refused(_)), "{outcome:?}");
-        }
-        assert_eq!(coordinator.read(State::finished_count), 1);
-    }
-
-    #[tokio::test]
-    async fn a_leader_that_was_not_given_the_clusters_archive_forgets_nothing() {
-        let alone = SingleCoordinator::new().await;
-        let coordinator = &alone.coordinator;
-        ended(coordinator, TaskId::from_bytes([1; 16])).await;
-        let mark = ArchiveMark {
-            archive: ArchiveId::from_bytes([1; 16]),
-            through: 1,
-        };
-        let noted = coordinator.propose(MarkArchive { mark }).await;
-        assert_eq!(noted.unwrap(), Outcome::ArchiveMarked { noted: true });
-        while forget_oldest(coordinator, 0).await {}
-        assert_eq!(coordinator.read(State::finished_count), 1);
-        // An operator accepts that the cluster has no archive.
-        let accepted = Act::ArchiveAccepted { mark: None };
-        coordinator.record(accepted, "operator").await;
-        while forget_oldest(coordinator, 0).await {}
-        assert_eq!(coordinator.read(State::finished_count), 0);
-    }
 
     #[test]
     fn history_moves_on_while_a_member_has_a_build_from_before_there_were_marks() {

@@ -31,9 +31,6 @@ pub enum SchemaError {
     /// The archive's configuration cannot be used.
     #[error(transparent)]
     Config(#[from] ConfigError),
-    /// A member of a group without a database has no archive.
-    #[error("there is no archive: archive.url is not set, and the process belongs to a group")]
-    None,
     /// The archive failed or refused.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
@@ -45,9 +42,9 @@ impl Schema {
     /// Reads the migration state of the configured archive, without changing it.
     ///
     /// # Errors
-    /// [`SchemaError`]: there is no archive, or it does not answer.
+    /// [`SchemaError`]: the archive does not answer, or its configuration is wrong.
     pub async fn look(config: &Config) -> Result<Self, SchemaError> {
-        let place = config.archive_place()?.ok_or(SchemaError::None)?;
+        let place = config.archive_place()?;
         let steps = aureole_store::schema_steps(&place).await?;
         Ok(Self { place, steps })
     }
@@ -103,11 +100,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn without_an_archive_there_is_nothing_to_migrate() {
-        let member =
-            "[cluster]\nid = 1\nfounding = \"founders\"\nmembers = { 1 = \"10.0.0.1:1\" }\n";
-        let error = Schema::look(&config(member)).await.unwrap_err();
-        assert!(matches!(error, SchemaError::None), "{error}");
+    async fn a_silent_database_and_a_missing_password_are_told_apart() {
         let away = config("[archive]\nurl = \"postgres://u@127.0.0.1:1/d\"\n");
         let error = Schema::look(&away).await.unwrap_err();
         assert!(matches!(error, SchemaError::Archive(_)), "{error}");

@@ -13,15 +13,20 @@ use aureole_coordinator::blobs::{
 };
 use aureole_coordinator::{Coordinator, Requester};
 use aureole_ledger::commands::SharedService;
-use aureole_ledger::{Act, ArchiveMark};
+use aureole_ledger::{Act, ArchiveMark, State};
 use aureole_store::SharedArchive;
 use tonic::{Request, Response, Status};
 
-use crate::history::{AcceptedRoots, ArchiveRoots, UnusableArchive, missing, recognise};
+use crate::archivist::Copies;
+use crate::history::{AcceptedRoots, ArchiveRoots, UnusableArchive, recognise};
 
 /// How long this member may take to apply what the leader has committed, and the polling interval.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(5);
 const APPLY_PAUSE: Duration = Duration::from_millis(50);
+
+/// How long a question waits for history that is being copied from a coordinator's file. The copying
+/// starts within five seconds.
+const COPY_TIMEOUT: Duration = Duration::from_secs(12);
 
 /// An archive with a younger claim is in use. A leader renews its claim every five seconds, or every
 /// twenty after failures.
@@ -33,7 +38,8 @@ pub(crate) struct UpkeepService {
     replicated: Replicated,
     collector: Collector,
     coordinator: Coordinator,
-    archive: Option<SharedArchive>,
+    archive: SharedArchive,
+    copies: Option<Copies>,
 }
 
 // === impl UpkeepService ===
@@ -43,30 +49,28 @@ impl UpkeepService {
         replicated: Replicated,
         collector: Collector,
         coordinator: Coordinator,
-        archive: Option<SharedArchive>,
+        archive: SharedArchive,
+        copies: Option<Copies>,
     ) -> UpkeepServer<Self> {
         UpkeepServer::new(Self {
             replicated,
             collector,
             coordinator,
             archive,
+            copies,
         })
     }
 
-    /// The mark of the configured archive, if any, and why it is not the cluster's archive, if so.
-    async fn configured_archive(
-        &self,
-    ) -> Result<(Option<ArchiveMark>, Option<UnusableArchive>), Status> {
+    /// The mark of the configured archive, and why it is not the cluster's archive, if so.
+    async fn configured_archive(&self) -> Result<(ArchiveMark, Option<UnusableArchive>), Status> {
         let away = |error: &dyn Error| Status::unavailable(causes(error));
-        let Some(archive) = &self.archive else {
-            return Ok((None, missing(&self.coordinator)));
-        };
+        let archive = &self.archive;
         let mark = archive.mark().await.map_err(|error| away(&error))?;
         match recognise(&self.coordinator, archive).await {
-            Ok(mark) => Ok((Some(mark), None)),
+            Ok(mark) => Ok((mark, None)),
             Err(UnusableArchive::Archive(error)) => Err(away(&error)),
             Err(UnusableArchive::Claim(error)) => Err(away(&error)),
-            Err(unknown) => Ok((Some(mark), Some(unknown))),
+            Err(unknown) => Ok((mark, Some(unknown))),
         }
     }
 
@@ -93,9 +97,7 @@ impl UpkeepService {
     /// Removes another cluster's claim from the configured archive, unless that cluster runs.
     async fn remove_foreign_claim(&self) -> Result<(), Status> {
         let away = |error: &dyn Error| Status::unavailable(causes(error));
-        let Some(archive) = &self.archive else {
-            return Ok(());
-        };
+        let archive = &self.archive;
         let Some(found) = archive.claim().await.map_err(|error| away(&error))? else {
             return Ok(());
         };
@@ -120,25 +122,49 @@ impl UpkeepService {
     }
 
     /// Makes the configured archive the cluster's. Works on a follower too.
-    async fn accept(&self, mark: Option<ArchiveMark>, actor: &str) -> Result<(), Status> {
-        let act = Act::ArchiveAccepted { mark };
+    async fn accept(&self, mark: ArchiveMark, actor: &str) -> Result<(), Status> {
+        let act = Act::ArchiveAccepted { mark: Some(mark) };
         let permitted = self.coordinator.permits(act.level());
         permitted.map_err(|why| Status::failed_precondition(why.to_string()))?;
         self.remove_foreign_claim().await?;
         self.coordinator.record(act, actor).await;
-        let applied = async {
-            while self.configured_archive().await?.1.is_some() {
-                tokio::time::sleep(APPLY_PAUSE).await;
-            }
-            Ok(())
-        };
-        match tokio::time::timeout(APPLY_TIMEOUT, applied).await {
+        match tokio::time::timeout(APPLY_TIMEOUT, self.recognised()).await {
             Ok(applied) => applied,
             Err(_) => Err(Status::unavailable(
                 "the cluster did not confirm the change in time: check with \
                  `aureole cluster archive` before you repeat it",
             )),
         }
+    }
+
+    /// Waits until the configured archive is the cluster's.
+    async fn recognised(&self) -> Result<(), Status> {
+        while self.configured_archive().await?.1.is_some() {
+            tokio::time::sleep(APPLY_PAUSE).await;
+        }
+        Ok(())
+    }
+
+    /// Returns the configured archive's mark, and why it lacks history for good, if it does. History
+    /// that a coordinator's file still has arrives by itself, and must not be given up.
+    async fn judge(&self) -> Result<(ArchiveMark, Option<UnusableArchive>), Status> {
+        let (mark, unknown) = self.configured_archive().await?;
+        let known = self.coordinator.read(State::archive);
+        let (Some(copies), Some(known), Some(_)) = (&self.copies, known, &unknown) else {
+            return Ok((mark, unknown));
+        };
+        if !copies.any_reaches(known).await {
+            return Ok((mark, unknown));
+        }
+        let copied = tokio::time::timeout(COPY_TIMEOUT, self.recognised()).await;
+        copied.map_err(|_| {
+            Status::failed_precondition(
+                "there is nothing to accept: a coordinator's archive.sqlite has the whole history, \
+                 and it is copied from there by itself. Ask again later. A move to PostgreSQL needs \
+                 an empty database, and archive.url on the leader",
+            )
+        })??;
+        Ok((self.configured_archive().await?.0, None))
     }
 }
 
@@ -172,7 +198,7 @@ impl upkeep_server::Upkeep for UpkeepService {
         request: Request<v1::MoveBlobsRequest>,
     ) -> Result<Response<v1::MoveBlobsReply>, Status> {
         let take_over = request.into_inner().take_over;
-        let archived = ArchiveRoots::shared(&self.coordinator, self.archive.as_ref());
+        let archived = ArchiveRoots::shared(&self.coordinator, &self.archive);
         let moved = move_blobs(&self.coordinator, &self.replicated, &*archived, take_over);
         let moved = moved
             .await
@@ -189,7 +215,7 @@ impl upkeep_server::Upkeep for UpkeepService {
         // A member that is behind may not know yet which archive is the cluster's.
         let caught_up = self.coordinator.caught_up().await;
         caught_up.map_err(|behind| Status::unavailable(causes(&behind)))?;
-        let (mark, unknown) = self.configured_archive().await?;
+        let (mark, unknown) = self.judge().await?;
         let lost = match &unknown {
             Some(_) => Some(self.losses().await?),
             None => None,
@@ -199,7 +225,7 @@ impl upkeep_server::Upkeep for UpkeepService {
             self.accept(mark, &asker.name).await?;
         }
         Ok(Response::new(v1::ArchiveReply {
-            archive: mark.map(|mark| mark.archive.to_string()),
+            archive: Some(mark.archive.to_string()),
             trouble: unknown.map(|unknown| unknown.to_string()),
             lost,
             accepted,
@@ -273,7 +299,7 @@ mod tests {
     use aureole_coordinator::NoDialer;
     use aureole_coordinator::blobs::{CollectError, Links};
     use aureole_ledger::Digest;
-    use aureole_store::Depot;
+    use aureole_store::{ArchivePlace, Depot, open_archive};
     use tonic::Code;
 
     use super::upkeep_server::Upkeep as _;
@@ -289,7 +315,10 @@ mod tests {
             collector: Collector::new(replicated.local().clone(), Vec::new()),
             replicated,
             coordinator: alone.coordinator.clone(),
-            archive: None,
+            archive: open_archive(&ArchivePlace::File(folder.path().join("archive")))
+                .await
+                .unwrap(),
+            copies: None,
         };
         let ask = async || {
             let request = Request::new(v1::ArchiveRequest { accept: false });

@@ -2,7 +2,7 @@
 //!
 //! It also stores the administrative acts that the ledger has removed.
 //!
-//! There are two implementations of one trait: SQLite for a single node, PostgreSQL for a cluster.
+//! There are two implementations of one trait: a SQLite file on each coordinator, or PostgreSQL.
 //! When `put_tasks` returns, the tasks are on disk, and the ledger may remove them. Storing a task
 //! again changes nothing, because finished tasks never change. Pages are ordered by the time of
 //! submission, and their cursor stays valid while tasks are added and removed.
@@ -22,13 +22,14 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use aureole_ledger::{ArchiveMark, Digest, TaskId};
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 #[cfg(feature = "services")]
 pub use postgres::PostgresArchive;
 pub use retention::{Expiry, Retention};
 pub use schema::{SchemaStep, migrate, schema_steps};
-pub use sqlite::SqliteArchive;
+pub use sqlite::{CopyPage, CopyPosition, SqliteArchive};
 
 /// An archive that several parts of a process share.
 pub type SharedArchive = Arc<dyn Archive>;
@@ -85,6 +86,11 @@ pub trait Archive: Send + Sync + fmt::Debug + 'static {
         Ok(true)
     }
 
+    /// This archive as a file of which each coordinator has a copy; `None` for a shared database.
+    fn as_file(&self) -> Option<&SqliteArchive> {
+        None
+    }
+
     /// What the database's own clock shows, milliseconds since 1970.
     async fn now_ms(&self) -> Result<u64, ArchiveError>;
 
@@ -124,7 +130,7 @@ pub struct PostgresConfig {
 }
 
 /// A finished task.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ArchivedTask {
     /// Its id.
     pub id: TaskId,
@@ -149,7 +155,7 @@ pub struct ArchivedTask {
 }
 
 /// An administrative act.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ArchivedAct {
     /// Its place in the trail.
     pub number: u64,

@@ -35,8 +35,8 @@ mod vault;
 pub use archive::PostgresArchive;
 pub use archive::{
     ActFilter, Archive, ArchiveClaim, ArchiveError, ArchivePlace, ArchivedAct, ArchivedTask,
-    Cursor, DigestPage, Expiry, Order, Page, PostgresConfig, Retention, SchemaStep, SharedArchive,
-    SqliteArchive, TaskFilter, migrate, open_archive, schema_steps,
+    CopyPage, CopyPosition, Cursor, DigestPage, Expiry, Order, Page, PostgresConfig, Retention,
+    SchemaStep, SharedArchive, SqliteArchive, TaskFilter, migrate, open_archive, schema_steps,
 };
 pub use aureole_ledger::{Digest, TaskId};
 pub use blobs::{BlobSource, BlobStore, Blobs, IsReferenced, SharedBlobs};

@@ -5,11 +5,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use aureole_ledger::commands::MarkArchive;
-use aureole_ledger::{ArchiveId, ArchiveMark, TrustRecord};
+use aureole_ledger::TrustRecord;
 
 use super::*;
-use crate::single::SingleCoordinator;
 
 #[test]
 fn a_member_that_does_not_answer_is_named_and_one_alone_is_not_counted() {
@@ -94,28 +92,9 @@ async fn a_cache_outage_is_reported_and_does_not_affect_readiness() {
     assert!(none.checks.iter().all(|check| check.name != CACHE));
 }
 
-#[tokio::test]
-async fn a_coordinator_without_the_archive_that_history_is_in_says_so() {
-    let alone = SingleCoordinator::new().await;
-    let told = no_archive(&alone.coordinator, 9, buffer(1, 9, false));
-    assert!(told.iter().all(|check| check.ok), "{told:?}");
-    let mark = ArchiveMark {
-        archive: ArchiveId::from_bytes([1; 16]),
-        through: 1,
-    };
-    let marked = alone.coordinator.propose(MarkArchive { mark });
-    let _ = marked.await.unwrap();
-    let told = no_archive(&alone.coordinator, 9, buffer(1, 9, false));
-    let failing: Vec<&str> = told
-        .iter()
-        .filter(|check| !check.ok)
-        .map(|check| check.name.as_str())
-        .collect();
-    assert_eq!(failing, [ARCHIVE, ARCHIVE_KNOWN], "{told:?}");
-    assert!(
-        told.iter().any(|check| check.name == ARCHIVE_BUFFER),
-        "{told:?}"
-    );
+#[test]
+fn the_buffer_of_finished_tasks_warns_before_it_is_full() {
+    assert!(buffer(89, 100).ok && !buffer(90, 100).ok);
 }
 
 #[test]

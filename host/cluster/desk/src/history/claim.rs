@@ -32,10 +32,10 @@ impl History {
     /// # Errors
     /// [`UnusableArchive`]: the leader must not write to the archive now.
     pub async fn claim(&self, coordinator: &Coordinator) -> Result<(), UnusableArchive> {
-        let is_needed = self.0.shared && coordinator.permits(RecordClaim::LEVEL).is_ok();
-        let Some(archive) = self.archive().filter(|_| is_needed) else {
+        if !self.is_shared() || coordinator.permits(RecordClaim::LEVEL).is_err() {
             return Ok(());
-        };
+        }
+        let archive = self.archive();
         let old = own_claim(coordinator, archive).await?;
         let new = coordinator.new_claim(Archive, Vec::from_iter(old)).await?;
         let is_replaced = archive.replace_claim(old, Some(new)).await?;

@@ -16,6 +16,7 @@ use aureole_store::{
     SharedArchive, TaskFilter,
 };
 
+use super::COPY_PATIENCE;
 use super::claim::own_claim;
 
 /// Why the configured archive cannot be used as the cluster's.
@@ -30,8 +31,8 @@ pub enum UnusableArchive {
     Another { known: ArchiveId, found: ArchiveId },
     /// It is an older copy of the database.
     #[error(
-        "the configured database is an older copy: it has {found} of the {known} batches of history that \
-         were moved there"
+        "the configured database is an older copy: its count of batches is {found}, and the \
+         cluster's is {known}"
     )]
     Older { known: u64, found: u64 },
     /// It lacks audit entries that were archived before archives had marks.
@@ -40,11 +41,12 @@ pub enum UnusableArchive {
          moved there"
     )]
     Lacking { known: u64, found: u64 },
-    /// This coordinator has no archive.
+    /// This coordinator's copy is behind, or its configuration lacks the cluster's database.
     #[error(
-        "history is in the archive {known}, but this coordinator has no archive configured: see archive.url"
+        "history is in the archive {known}, and this coordinator's archive.sqlite lacks some of it: \
+         wait while it is copied from the other coordinators, or set archive.url if they have one"
     )]
-    Missing { known: ArchiveId },
+    Behind { known: ArchiveId },
     /// Another copy of the cluster writes to it.
     #[error(
         "the database in archive.url belongs to another copy of this cluster, as after a restore: give \
@@ -61,14 +63,14 @@ pub enum UnusableArchive {
 /// are missing.
 #[derive(Debug)]
 pub struct ArchiveRoots {
-    pub(crate) archive: Option<SharedArchive>,
+    pub(crate) archive: SharedArchive,
     pub(crate) coordinator: Coordinator,
 }
 
 /// The roots if an operator accepts the configured archive. Blobs that only the previous archive
 /// refers to are not kept.
 #[derive(Debug)]
-pub struct AcceptedRoots(pub Option<SharedArchive>);
+pub struct AcceptedRoots(pub SharedArchive);
 
 /// Checks that an archive is the cluster's, and returns its mark.
 ///
@@ -82,6 +84,10 @@ pub async fn recognise(
     let (known, acts) = coordinator.read(|state| (state.archive(), state.archived_acts()));
     let found = archive.mark().await?;
     match known {
+        Some(known) if is_copy(coordinator, archive) && !found.includes(known) => {
+            let known = known.archive;
+            return Err(UnusableArchive::Behind { known });
+        }
         Some(known) => compare(known, found)?,
         // No mark yet: this is the first archive, or the cluster is older than marks.
         None if acts > 0 => {
@@ -104,10 +110,32 @@ pub async fn recognise(
     Ok(found)
 }
 
-/// For a coordinator without an archive: returns the error to report if the ledger records one.
-pub fn missing(coordinator: &Coordinator) -> Option<UnusableArchive> {
-    let ArchiveMark { archive, .. } = coordinator.read(State::archive)?;
-    Some(UnusableArchive::Missing { known: archive })
+fn is_copy(coordinator: &Coordinator, archive: &SharedArchive) -> bool {
+    archive.as_file().is_some() && coordinator.member_count() > 1
+}
+
+/// Waits until this coordinator's copy has every task that the ledger has forgotten. Call it before
+/// a read: a check afterwards could pass on rows that the read missed. Returns false at once for an
+/// archive without copies.
+///
+/// # Errors
+/// [`UnusableArchive`] if the copy stays behind or cannot be queried.
+pub async fn wait_for_copy(
+    coordinator: &Coordinator,
+    archive: &SharedArchive,
+) -> Result<bool, UnusableArchive> {
+    let (Some(file), Some(known)) = (archive.as_file(), coordinator.read(State::archive)) else {
+        return Ok(false);
+    };
+    if !is_copy(coordinator, archive) {
+        return Ok(false);
+    }
+    match file.reaches(known, COPY_PATIENCE).await? {
+        true => Ok(true),
+        false => Err(UnusableArchive::Behind {
+            known: known.archive,
+        }),
+    }
 }
 
 fn compare(known: ArchiveMark, found: ArchiveMark) -> Result<(), UnusableArchive> {
@@ -131,9 +159,9 @@ fn compare(known: ArchiveMark, found: ArchiveMark) -> Result<(), UnusableArchive
 impl ArchiveRoots {
     /// Takes the coordinator, whose ledger records the cluster's archive, and the configured
     /// archive.
-    pub fn shared(coordinator: &Coordinator, archive: Option<&SharedArchive>) -> Arc<Self> {
+    pub fn shared(coordinator: &Coordinator, archive: &SharedArchive) -> Arc<Self> {
         Arc::new(Self {
-            archive: archive.cloned(),
+            archive: Arc::clone(archive),
             coordinator: coordinator.clone(),
         })
     }
@@ -142,13 +170,9 @@ impl ArchiveRoots {
 #[async_trait]
 impl Roots for ArchiveRoots {
     async fn add_roots(&self, referenced: &mut DigestFilter) -> Result<(), RootsError> {
-        let Some(archive) = &self.archive else {
-            return match missing(&self.coordinator) {
-                Some(missing) => Err(missing.into()),
-                None => Ok(()),
-            };
-        };
-        add_digests(archive, Some(&self.coordinator), referenced).await
+        let is_whole = wait_for_copy(&self.coordinator, &self.archive).await?;
+        let check = (!is_whole).then_some(&self.coordinator);
+        add_digests(&self.archive, check, referenced).await
     }
 }
 
@@ -176,12 +200,8 @@ async fn add_digests(
 #[async_trait]
 impl ArchivedBlobs for ArchiveRoots {
     async fn page(&self, after: Option<Cursor>) -> Result<ArchivedPage, RootsError> {
-        let Some(archive) = &self.archive else {
-            return match missing(&self.coordinator) {
-                Some(missing) => Err(missing.into()),
-                None => Ok(ArchivedPage::default()),
-            };
-        };
+        let archive = &self.archive;
+        let is_whole = wait_for_copy(&self.coordinator, archive).await?;
         let filter = TaskFilter {
             order: Order::Ended,
             after,
@@ -189,7 +209,9 @@ impl ArchivedBlobs for ArchiveRoots {
             ..TaskFilter::default()
         };
         let page = archive.list(&filter).await?;
-        recognise(&self.coordinator, archive).await?;
+        if !is_whole {
+            recognise(&self.coordinator, archive).await?;
+        }
         Ok(ArchivedPage {
             blobs: page.tasks.iter().flat_map(blobs_of).collect(),
             next: page.next,
@@ -212,10 +234,7 @@ fn blobs_of(task: &ArchivedTask) -> impl Iterator<Item = (u64, Digest)> {
 #[async_trait]
 impl Roots for AcceptedRoots {
     async fn add_roots(&self, referenced: &mut DigestFilter) -> Result<(), RootsError> {
-        match &self.0 {
-            Some(archive) => add_digests(archive, None, referenced).await,
-            None => Ok(()),
-        }
+        add_digests(&self.0, None, referenced).await
     }
 }
 
@@ -238,29 +257,27 @@ mod tests {
         let place = |name: &str| ArchivePlace::File(folder.path().join(name));
         let own = open_archive(&place("own")).await.unwrap();
         let other = open_archive(&place("other")).await.unwrap();
-        let refused = async |archive: Option<&SharedArchive>| {
+        let refused = async |archive: &SharedArchive| {
             let roots = ArchiveRoots::shared(coordinator, archive);
             let told = roots.add_roots(&mut DigestFilter::default()).await;
             told.err().map(|why| why.to_string()).unwrap_or_default()
         };
         // The ledger records no archive yet.
-        for archive in [Some(&own), Some(&other), None] {
+        for archive in [&own, &other] {
             assert_eq!(refused(archive).await, "");
         }
         let new = own.mark().await.unwrap();
         let mark = own.raise_mark(new).await.unwrap().unwrap();
         let noted = coordinator.propose(MarkArchive { mark }).await;
         assert_eq!(noted.unwrap(), Outcome::ArchiveMarked { noted: true });
-        assert_eq!(refused(Some(&own)).await, "");
+        assert_eq!(refused(&own).await, "");
         // A leader raised the mark and was lost before the ledger recorded it. The next leader
         // continues.
         assert!(own.raise_mark(mark).await.unwrap().is_some());
-        assert_eq!(refused(Some(&own)).await, "");
+        assert_eq!(refused(&own).await, "");
         assert!(own.raise_mark(mark).await.unwrap().is_some());
-        let why = refused(Some(&other)).await;
+        let why = refused(&other).await;
         assert!(why.contains(&mark.archive.to_string()), "{why}");
-        let why = refused(None).await;
-        assert!(why.contains("archive.url"), "{why}");
         own.close().await;
         other.close().await;
     }

@@ -23,6 +23,10 @@ const PORTIONS_MAX: u32 = 1_000;
 const EVERY_MIN: Duration = Duration::from_secs(5);
 const EVERY_MAX: Duration = Duration::from_secs(3600);
 
+/// The longest interval for a file. The leader may delete an expired task's proof from an object
+/// store, and a copy that still had the task would report that proof as lost.
+const EVERY_FILE_MAX: Duration = Duration::from_secs(30);
+
 /// How long the lock of a sweep keeps other members from starting one.
 const HOLD: Duration = Duration::from_secs(600);
 
@@ -38,22 +42,31 @@ pub(super) struct Sweeper {
 
 impl Sweeper {
     pub(super) fn new(history: History) -> Self {
+        let longest = match history.is_shared() {
+            true => EVERY_MAX,
+            false => EVERY_FILE_MAX,
+        };
         Self {
-            every: every(history.retention()),
+            every: every(history.retention()).map(|every| every.min(longest)),
             history,
             swept: None,
         }
     }
 
+    /// Whether there is a retention policy, and its interval has passed.
+    pub(super) fn is_due(&self) -> bool {
+        let has_passed = |every| self.swept.is_none_or(|swept| swept.elapsed() >= every);
+        self.every.is_some_and(has_passed)
+    }
+
     /// Removes expired tasks, if a sweep is due and no other member is running one.
     pub(super) async fn sweep(&mut self, archive: &SharedArchive, now: Millis) {
-        let due = |every| self.swept.is_none_or(|swept| swept.elapsed() >= every);
-        if !self.every.is_some_and(due) {
+        if !self.is_due() {
             return;
         }
         self.swept = Some(Instant::now());
         // Concurrent sweeps are harmless, so sweep without the lock if the cache is unavailable.
-        let lock = match self.history.cache() {
+        let lock = match self.history.cache().filter(|_| self.history.is_shared()) {
             Some(cache) => match cache.lock("retention sweep", HOLD).await {
                 Ok(None) => return,
                 Ok(lock) => lock,

@@ -10,7 +10,7 @@ use aureole_ledger::TenantId;
 use aureole_store::{ArchivePlace, Cache as Redis, CacheConfig, PostgresConfig, Retention};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-use super::{Config, ConfigError, Founding};
+use super::{Config, ConfigError};
 
 /// Most finished tasks that the ledger may hold during an archive outage. At about 1 KiB each, they
 /// add 100 MiB to memory and snapshots.
@@ -24,8 +24,7 @@ const ENDED: [&str; 3] = ["done", "failed", "cancelled"];
 #[serde(default, deny_unknown_fields)]
 pub struct Archive {
     /// The cluster's PostgreSQL database, `postgres://USER@HOST:PORT/DATABASE`, the same on every
-    /// coordinator. If unset, a single coordinator uses a SQLite file below the data directory, and
-    /// a larger group has no archive.
+    /// coordinator. If unset, each coordinator keeps a copy in a SQLite file in its data directory.
     pub url: Option<ServiceUrl>,
     /// A file that holds only the database's password. If unset, the password comes from `url` or
     /// from PGPASSWORD.
@@ -40,7 +39,7 @@ pub struct Archive {
     /// each. Beyond this number, the oldest move to the archive at once.
     pub ledger_tasks: u64,
     /// Most finished tasks that the ledger holds while the archive is down; at this limit
-    /// submissions are refused. A group without an archive keeps this many finished tasks.
+    /// submissions are refused.
     pub buffer_tasks: u64,
 }
 
@@ -180,20 +179,23 @@ impl Cache {
 // === impl Config ===
 
 impl Config {
-    /// Where this process's archive is. `None` for a member of a larger group without a database.
+    /// Where this process's archive is.
     ///
     /// # Errors
     /// [`ConfigError::Read`] if the password file cannot be read.
-    pub(crate) fn archive_place(&self) -> Result<Option<ArchivePlace>, ConfigError> {
+    pub(crate) fn archive_place(&self) -> Result<ArchivePlace, ConfigError> {
         let Some(url) = &self.archive.url else {
-            let alone = self.cluster.founding == Founding::Alone;
-            let file = self.data_dir.join("archive.sqlite");
-            return Ok(alone.then_some(ArchivePlace::File(file)));
+            return Ok(ArchivePlace::File(self.archive_file()));
         };
-        Ok(Some(ArchivePlace::Postgres(PostgresConfig {
+        Ok(ArchivePlace::Postgres(PostgresConfig {
             url: url.0.clone(),
             password: password(self.archive.password_file.as_deref())?,
-        })))
+        }))
+    }
+
+    /// The archive of a coordinator without `archive.url`.
+    pub(crate) fn archive_file(&self) -> PathBuf {
+        self.data_dir.join("archive.sqlite")
     }
 }
 
@@ -358,7 +360,7 @@ mod tests {
             "[archive]\nurl = \"postgres://u:swordfish@db:5432/a\"\npassword_file = {file:?}\n[cache]\n\
              url = \"redis://:swordfish@r:6379\"\npassword_file = {file:?}\n"
         ));
-        let place = config.archive_place().unwrap().unwrap();
+        let place = config.archive_place().unwrap();
         let ArchivePlace::Postgres(postgres) = &place else {
             unreachable!("{place}")
         };
@@ -379,14 +381,14 @@ mod tests {
     }
 
     #[test]
-    fn a_group_of_one_has_a_file_and_a_larger_one_has_not() {
+    fn a_coordinator_without_a_database_has_a_file_in_a_group_of_any_size() {
         let alone = accepted("data_dir = \"d\"\n");
-        let place = alone.archive_place().unwrap().unwrap();
+        let place = alone.archive_place().unwrap();
         assert_eq!(place.to_string(), "d/archive.sqlite");
         let member = accepted(
             "[cluster]\nid = 1\nfounding = \"founders\"\nmembers = { 1 = \"10.0.0.1:7400\" }\n",
         );
-        assert!(member.archive_place().unwrap().is_none());
+        assert!(matches!(member.archive_place(), Ok(ArchivePlace::File(_))));
         assert!(member.cache.open().unwrap().is_none());
     }
 

@@ -188,8 +188,8 @@ impl MemberSource {
     fn leader(&self) -> LeaderFacts {
         let coordinator = &self.coordinator;
         let now = coordinator.now();
-        let members = coordinator.member_count();
-        let archived = self.history.archive_of(members).is_some();
+        let archives = !self.history.waits_for_upgrade(coordinator);
+        let waiting_max = self.history.buffer_tasks(coordinator);
         let workers = coordinator.workers();
         let threads = workers
             .first()
@@ -219,12 +219,10 @@ impl MemberSource {
                 unfinished: state.queued_count() + state.running_count() + state.waiting_count(),
                 leases: leases_of(state),
                 busy_workers: busy_workers(state),
-                // Also reported if the cluster has an archive that this coordinator's configuration
-                // lacks.
-                archive: (archived || state.archive().is_some()).then(|| ArchiveFacts {
+                archive: Some(ArchiveFacts {
                     waiting: state.finished_count(),
-                    waiting_max: self.history.buffer_tasks(),
-                    lag_ms: archivist::lag_ms(now, oldest),
+                    waiting_max,
+                    lag_ms: archivist::lag_ms(now, oldest.filter(|_| archives)),
                 }),
                 receipts: state.log().size(),
                 workers: Vec::new(),

@@ -18,7 +18,7 @@ use aureole_coordinator::receipts::{
 };
 use aureole_coordinator::{Coordinator, Speeds, SystemClock};
 use aureole_receipts::SignerKey;
-use aureole_store::{ArchivePlace, Cache, Depot, DepotConfig, InputVault, SharedBlobs};
+use aureole_store::{Cache, Depot, DepotConfig, InputVault, SharedBlobs};
 use aureole_telemetry::Meters;
 use aureole_webhooks::{Dispatcher, Sender, SystemResolver};
 use aureole_worker_engine::{Provers, ProversConfig, Sandboxes};
@@ -32,7 +32,7 @@ use super::acceptor;
 use super::disk::DiskGuard;
 use super::runtimes::{self, OnRuntime};
 use super::{StartError, bind, cores, provers_config, sandboxes_config};
-use crate::archivist;
+use crate::archivist::{self, Copies};
 use crate::certificates::OwnCertificates;
 use crate::certificates::service::{CertificatesService, follow_revocations};
 use crate::config::{Config, Founding};
@@ -67,6 +67,7 @@ pub(super) struct Member {
     collector: Collector,
     maintainer: BlobMaintainer,
     history: History,
+    copies: Option<Copies>,
     checkpoint_signer: CheckpointSigner,
     log_maintainer: LogMaintainer,
     verifications: Verifications,
@@ -161,6 +162,11 @@ impl Member {
             collector.clone(),
             Some(archived),
         );
+        let copies = history.file().map(|file| Copies {
+            file: file.clone(),
+            coordinator: coordinator.clone(),
+            peers: links.clone(),
+        });
         let log_maintainer = LogMaintainer::start(
             LogMaintainerConfig::default(),
             coordinator.clone(),
@@ -177,6 +183,7 @@ impl Member {
             collector,
             maintainer,
             history,
+            copies,
             checkpoint_signer,
             log_maintainer,
             verifications,
@@ -238,7 +245,7 @@ impl Member {
             coordinator: self.coordinator.clone(),
             member: self.coordinator.id(),
         };
-        let archivist = tokio::spawn(archivist::run(desk, stop.clone()));
+        let archivist = tokio::spawn(archivist::run(desk, self.copies.clone(), stop.clone()));
         let listener = self
             .listener
             .lock()
@@ -318,8 +325,11 @@ impl Member {
             self.replicated.clone(),
             self.collector.clone(),
             coordinator.clone(),
-            self.history.archive().cloned(),
+            Arc::clone(self.history.archive()),
+            self.copies.clone(),
         );
+        let copies = self.copies.clone();
+        let copies = copies.map(|copies| guarded(copies.server(), members.clone()));
         let certificates = CertificatesService::server(coordinator.clone(), transport);
         let router = Transport::server()
             .layer(InterceptorLayer::new(Addressee(coordinator.id())))
@@ -364,6 +374,7 @@ impl Member {
                 DiskGuard(workers, coordinator.clone()),
             ))
             .add_optional_service(direct)
+            .add_optional_service(copies)
             .add_service(guarded(
                 DeskService::server(local),
                 GatewayGuard(CallerGuard(gateways, coordinator.clone())),
@@ -450,12 +461,6 @@ fn guarded<S, G>(service: S, guard: G) -> InterceptedService<OnRuntime<S>, G> {
     InterceptedService::new(OnRuntime::here(service), guard)
 }
 
-/// Why a node with a SQLite archive refuses further members.
-const SQLITE_REFUSES_MEMBERS: &str = "its history is a file in its data_dir, which other members cannot read. Set \
-     archive.url to the same PostgreSQL database here and on every new member, restart this node, \
-     run `aureole cluster archive --accept`, then add the members. The file stays on disk but is no \
-     longer read: its history is lost, and so are the proofs of those tasks";
-
 /// How long requests from other processes may continue after a stop was requested.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -477,10 +482,6 @@ fn member_config(
     member.ceilings.clone_from(&config.limits.tenants);
     member.receipts_dir = config.data_dir.join("receipts");
     member.address = config.cluster.advertised()?.unwrap_or_default();
-    member.stays_alone = match config.archive_place()? {
-        Some(ArchivePlace::File(_)) => Some(SQLITE_REFUSES_MEMBERS.to_owned()),
-        Some(ArchivePlace::Postgres(_)) | None => None,
-    };
     if let Some(credentials) = transport.credentials() {
         member
             .cluster

@@ -485,7 +485,7 @@ async fn a_cancel_is_answered_as_before_when_only_history_has_the_task() {
         }
     };
     let (cancelled, done) = (ended(1, "cancelled"), ended(2, "done"));
-    let archive = desk.history.archive().unwrap();
+    let archive = desk.history.archive();
     let both = [cancelled.clone(), done.clone()];
     archive.put_tasks(&both).await.unwrap();
     let caller = caller();

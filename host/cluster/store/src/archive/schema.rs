@@ -41,6 +41,7 @@ const SQLITE_FILES: &[File] = &[
     (4, "ends", text!("sqlite/0004_ends.sql")),
     (5, "identity", text!("sqlite/0005_identity.sql")),
     (6, "narrowed", text!("sqlite/0006_narrowed.sql")),
+    (7, "batches", text!("sqlite/0007_batches.sql")),
 ];
 
 const POSTGRES_FILES: &[File] = &[

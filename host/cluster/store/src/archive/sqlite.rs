@@ -1,14 +1,19 @@
-//! The archive of a single node: a SQLite file in WAL mode with full syncing.
+//! One coordinator's archive: a SQLite file in WAL mode with full syncing.
+
+mod copy;
 
 use std::path::Path;
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use aureole_ledger::{ArchiveMark, TaskId};
-use sqlx::Sqlite;
 use sqlx::sqlite::{
     SqliteConnectOptions, SqliteJournalMode, SqlitePool, SqlitePoolOptions, SqliteSynchronous,
 };
+use sqlx::{Sqlite, SqliteConnection};
+use tokio::sync::Notify;
 
+pub use self::copy::{CopyPage, CopyPosition};
 use super::rows::{self, COLUMNS, stored_text, stored_time};
 use super::{
     ActFilter, Archive, ArchiveError, ArchivedAct, ArchivedTask, Cursor, DigestPage, Expiry, Page,
@@ -20,6 +25,10 @@ use crate::limits::{ARCHIVE_BUSY_TIMEOUT, ARCHIVE_CONNECTIONS};
 #[derive(Clone, Debug)]
 pub struct SqliteArchive {
     pool: SqlitePool,
+    /// A reader needs history that the file lacks.
+    wanted: Arc<Notify>,
+    /// The file has taken another copy's mark.
+    raised: Arc<Notify>,
 }
 
 // === impl SqliteArchive ===
@@ -42,7 +51,11 @@ impl SqliteArchive {
             .run(&pool)
             .await
             .map_err(ArchiveError::Migrate)?;
-        Ok(Self { pool })
+        Ok(Self {
+            pool,
+            wanted: Arc::default(),
+            raised: Arc::default(),
+        })
     }
 }
 
@@ -50,26 +63,9 @@ impl SqliteArchive {
 impl Archive for SqliteArchive {
     async fn put_tasks(&self, tasks: &[ArchivedTask]) -> Result<(), ArchiveError> {
         let failed = |source| failed("store tasks", source);
-        let statement = format!(
-            "INSERT INTO tasks ({COLUMNS}) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?) \
-             ON CONFLICT (id) DO NOTHING"
-        );
         let mut transaction = self.pool.begin().await.map_err(failed)?;
         for task in tasks {
-            sqlx::query(sqlx::AssertSqlSafe(statement.as_str()))
-                .bind(task.id.to_string())
-                .bind(stored_text(&task.tenant))
-                .bind(stored_text(&task.kind))
-                .bind(stored_text(&task.plugin))
-                .bind(task.circuit.as_deref().map(stored_text))
-                .bind(stored_text(&task.state))
-                .bind(task.code.as_deref().map(stored_text))
-                .bind(stored_time(task.submitted_at_ms)?)
-                .bind(stored_time(task.finished_at_ms)?)
-                .bind(task.document.to_string())
-                .execute(&mut *transaction)
-                .await
-                .map_err(failed)?;
+            insert_task(&mut transaction, task, None).await?;
         }
         transaction.commit().await.map_err(failed)
     }
@@ -160,6 +156,10 @@ impl Archive for SqliteArchive {
         raised.into_iter().next().map(rows::read_mark).transpose()
     }
 
+    fn as_file(&self) -> Option<&Self> {
+        Some(self)
+    }
+
     async fn now_ms(&self) -> Result<u64, ArchiveError> {
         let now =
             sqlx::query_scalar::<_, i64>("SELECT CAST(strftime('%s', 'now') AS INTEGER) * 1000")
@@ -181,6 +181,36 @@ impl Archive for SqliteArchive {
     async fn close(&self) {
         self.pool.close().await;
     }
+}
+
+/// Stores a task in a batch, by default the one that the next mark covers. A task that is stored
+/// again joins the later batch, so that the copies fetch it with that one.
+async fn insert_task(
+    connection: &mut SqliteConnection,
+    task: &ArchivedTask,
+    batch: Option<i64>,
+) -> Result<(), ArchiveError> {
+    let statement = format!(
+        "INSERT INTO tasks ({COLUMNS}, batch) \
+         VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, coalesce(?, (SELECT through + 1 FROM identity), 0)) \
+         ON CONFLICT (id) DO UPDATE SET batch = max(batch, excluded.batch)"
+    );
+    sqlx::query(sqlx::AssertSqlSafe(statement))
+        .bind(task.id.to_string())
+        .bind(stored_text(&task.tenant))
+        .bind(stored_text(&task.kind))
+        .bind(stored_text(&task.plugin))
+        .bind(task.circuit.as_deref().map(stored_text))
+        .bind(stored_text(&task.state))
+        .bind(task.code.as_deref().map(stored_text))
+        .bind(stored_time(task.submitted_at_ms)?)
+        .bind(stored_time(task.finished_at_ms)?)
+        .bind(task.document.to_string())
+        .bind(batch)
+        .execute(connection)
+        .await
+        .map(drop)
+        .map_err(|source| failed("store tasks", source))
 }
 
 /// How the file is opened, wherever that is done.
