@@ -84,7 +84,7 @@ apply:
 # PostgreSQL, for the archive of finished tasks. The secret aureole-services holds the password in
 # archive.password and, if the server has a private CA, its certificate in archive.ca.pem.
 archive:
-  # null: no history, the ledger keeps its newest finished tasks.
+  # null: each coordinator keeps a copy of the history on its volume.
   url: postgres://aureole@archive.example:5432/aureole?sslmode=verify-full&sslrootcert=/run/aureole/services/archive.ca.pem
   # How long finished tasks are kept, such as 90d; null keeps them for ever.
   keep: null
