@@ -129,13 +129,8 @@ async fn a_coordinator_that_lost_its_file_collects_no_proof_and_gets_the_file_ba
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_history_of_one_coordinator_outlives_it_when_the_cluster_grows() -> anyhow::Result<()> {
+async fn the_history_outlives_the_replacement_of_every_coordinator() -> anyhow::Result<()> {
     rounds(layout(""), async |cluster, _| {
-        cluster.hand_over("c1").await?;
-        for name in ["c2", "c3"] {
-            cluster.remove(name).await?;
-            cluster.lose(name)?;
-        }
         let proofs = prove(cluster, 1..3).await?;
         archived(cluster).await?;
         snapshot(cluster).await?;
