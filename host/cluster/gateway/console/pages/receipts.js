@@ -2,7 +2,7 @@
 // for a task's proof. Also lists the published and the revoked verifying keys.
 
 import { get, text, withQuery } from "../api.js";
-import { h, put } from "../dom.js";
+import { h } from "../dom.js";
 import { number, short, when } from "../format.js";
 import { checkpoint, compared, grew, isSigned, receiptChecks } from "../log.js";
 import { hex, unhex } from "../sha256.js";
