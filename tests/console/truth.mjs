@@ -363,6 +363,25 @@ const STORIES = {
     assert.deepEqual(await values("leaves 0"), [second]);
   },
 
+  async plain() {
+    // The node answers under the name of another machine.
+    const other = "http://node.test";
+    let sent = 0;
+    await page.route(`${other}/**`, async (/** @type {{ fetch(changes: object): Promise<unknown>, fulfill(answer: object): Promise<void>, request(): { url(): string, headers(): Record<string, string> } }} */ route) => {
+      if (route.request().headers().authorization) sent += 1;
+      await route.fulfill({ response: await route.fetch({ url: route.request().url().replace(other, String(url)) }) });
+    });
+    await page.goto(`${other}/console`);
+    await field("Key").fill(key);
+    await press("Log in");
+    await looksRight("login-without-tls");
+    assert.equal(sent, 0);
+    await page.getByLabel("Send the key without TLS").check();
+    await press("Log in");
+    await page.locator("#age").waitFor();
+    await page.unrouteAll({ behavior: "ignoreErrors" });
+  },
+
   async lists() {
     // The page asks for one task at a time, as if the list were long.
     await page.route(/v1\/tasks\?/, (/** @type {{ continue(changes: object): void, request(): { url(): string } }} */ route) =>

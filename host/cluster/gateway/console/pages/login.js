@@ -19,10 +19,13 @@ export const show = (enter, problem) => {
   const key = h("input", { type: "password", id: "key", autocomplete: "off", spellcheck: "false", required: true, placeholder: "aur_…" });
   const told = h("div", {}, problem && problemBox(problem));
   const go = h("button", { type: "submit", class: "main" }, "Log in");
+  // Browsers count HTTPS and this machine as secure. The form is not sent while a required box is empty.
+  const exception = !isSecureContext && h("div", { class: "field" }, h("label", { class: "flag" }, h("input", { type: "checkbox", required: true }),
+    " Send the key without TLS. This page is not served over HTTPS, so the network can read the key."));
   const form = h("form", { class: "login" },
     heading("Log in"),
     h("p", {}, "Use an API key, or a token of your identity provider. It is stored only in this tab and deleted when you close it."),
-    field("Key", key), told, h("div", { class: "buttons" }, go),
+    field("Key", key), exception, told, h("div", { class: "buttons" }, go),
     h("p", { class: "quiet" }, "An administrator creates keys with ", h("code", {}, "aureole admin key new"),
       ". At its start, ", h("code", {}, "aureole dev"), " prints where it stores the first one."));
   form.addEventListener("submit", async (event) => {

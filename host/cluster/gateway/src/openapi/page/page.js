@@ -89,6 +89,8 @@ const trial = (method, path, operation) => {
       else if (value) headers[parameter.name] = value;
     }
     if (String(query)) url += `?${query}`;
+    const question = "This page is not served over HTTPS, so the network can read the key. Send it without TLS?";
+    if (byId("key").value && !isSecureContext && !confirm(question)) return;
     if (byId("key").value) headers.authorization = `Bearer ${byId("key").value}`;
     if (content) headers["content-type"] = content[0];
     shown.classList.remove("hidden");
