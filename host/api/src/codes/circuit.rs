@@ -14,8 +14,8 @@ codes! {
         "The proof system refused the circuit during key generation.",
         "The detail says why. Run key generation natively in the plugin's tests to find the place.";
     KEY_MISMATCH = "circuit.key_mismatch", 500, "two processes made different keys for the circuit",
-        "A worker and the verifier, or two workers, each make the circuit's verifying key, and the two must be equal.",
-        "The nodes have different versions, or a machine is faulty: read the node's log, then register the circuit again.";
+        "A worker and the leader, or two workers, each run the plugin and make the circuit's verifying key, and the two must be equal.",
+        "The nodes have different versions, or a worker is faulty or dishonest: read the node's log, then register the circuit again.";
     BACKEND = "circuit.backend", 422, "the circuit is for another proof system",
         "The worker's program was built without this proof system.",
         "Use a program with the feature `evm`, or build the plugin over `Fp`, the field that the SDK takes by default.";

@@ -89,7 +89,7 @@ codes! {
         "The circuit needs more memory than this worker has, or had set aside for it. The detail names the figures.",
         "Nothing: a worker with enough free memory gets the task, and this attempt does not count.";
     KEY_UNCONFIRMED = "task.key_unconfirmed", 503, "a second worker has to confirm the key",
-        "The coordinators do not make the verifying key of a large circuit. They accept it when two workers agree.",
+        "The leader accepts the verifying key of a large circuit when two workers with different certificates agree.",
         "Nothing: another worker gets the task, and this attempt does not count.";
     TOO_LARGE_FOR_WORKERS = "task.too_large_for_workers", 503, "no worker has enough memory for the task",
         "A proof of the circuit needs more memory than any connected worker has.",

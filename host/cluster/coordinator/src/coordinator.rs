@@ -261,7 +261,12 @@ impl Coordinator {
 
     /// Returns the service for workers.
     pub fn workers_service(&self) -> WorkersServer<WorkersService> {
-        WorkersServer::new(WorkersService::new(Arc::clone(&self.inner)))
+        WorkersServer::new(WorkersService::new(Arc::clone(&self.inner), false))
+    }
+
+    /// Returns the service for a worker in this process, whose circuits need no confirmation.
+    pub fn local_workers_service(&self) -> WorkersServer<WorkersService> {
+        WorkersServer::new(WorkersService::new(Arc::clone(&self.inner), true))
     }
 
     /// Returns the workers' capacities as the planner sees them. Workers that just left are

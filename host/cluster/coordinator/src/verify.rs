@@ -7,7 +7,7 @@ use std::error::Error;
 use std::fmt;
 
 use async_trait::async_trait;
-use aureole_ledger::{CircuitFacts, Digest, TaskId};
+use aureole_ledger::{CircuitFacts, Completion, Digest, TaskId};
 use thiserror::Error;
 
 pub use self::shared::SharedVerifier;
@@ -76,6 +76,25 @@ pub trait Verifier: Send + Sync + fmt::Debug + 'static {
         Ok(())
     }
 
+    /// Runs a plugin, and says whether a worker's inspection has its description, name and default parameters.
+    async fn describes(
+        &self,
+        _plugin: Digest,
+        _inspection: &Completion,
+    ) -> Result<bool, VerifyError> {
+        Err(runs_no_plugins())
+    }
+
+    /// Runs a plugin with these parameters, and says whether a worker has reported the resulting circuit and key.
+    async fn makes(
+        &self,
+        _plugin: Digest,
+        _params: Digest,
+        _facts: &CircuitFacts,
+    ) -> Result<bool, VerifyError> {
+        Err(runs_no_plugins())
+    }
+
     /// Makes the key of the circuit whose canonical bytes have this digest, or returns it from a
     /// cache. A worker's key is accepted only if it equals this one.
     async fn key(&self, circuit: Digest) -> Result<CircuitKey, VerifyError>;
@@ -83,6 +102,12 @@ pub trait Verifier: Send + Sync + fmt::Debug + 'static {
     /// Verifies up to 256 proofs of the circuit whose canonical bytes have this digest, together
     /// where that is cheaper. Returns a verdict for each, in order: a bad proof changes no other's.
     async fn verify(&self, circuit: Digest, claims: &[Claim]) -> Result<Vec<Verdict>, VerifyError>;
+}
+
+fn runs_no_plugins() -> VerifyError {
+    VerifyError {
+        reason: "it cannot run plugins".to_owned(),
+    }
 }
 
 /// A key could not be read; it may exist.

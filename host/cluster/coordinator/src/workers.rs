@@ -43,6 +43,8 @@ use crate::wire;
 #[derive(Clone)]
 pub struct WorkersService {
     inner: Arc<Inner>,
+    /// Whether only a worker in this process can call it.
+    is_local: bool,
 }
 
 impl fmt::Debug for WorkersService {
@@ -86,8 +88,8 @@ impl Drop for Assignments {
 // === impl WorkersService ===
 
 impl WorkersService {
-    pub(crate) const fn new(inner: Arc<Inner>) -> Self {
-        Self { inner }
+    pub(crate) const fn new(inner: Arc<Inner>, is_local: bool) -> Self {
+        Self { inner, is_local }
     }
 
     fn check_leader(&self) -> Result<(), Box<Status>> {
@@ -357,8 +359,13 @@ impl Workers for WorkersService {
         self.check_leader().map_err(|status| *status)?;
         let parent = request.metadata().get(TRACEPARENT);
         let span = complete::span(parent.and_then(|parent| parent.to_str().ok()));
+        let sender = match self.is_local {
+            true => confirm::Sender::Local,
+            false => confirm::Sender::Remote(request.extensions().get().cloned()),
+        };
         let request = request.into_inner();
         let reported = complete::Reported {
+            sender,
             worker: wire::worker_id(&request.worker_id)?,
             attempt: wire::attempt(request.attempt.as_ref())?,
             timings: wire::timings(&request.timings)?,

@@ -27,7 +27,7 @@ const CHECK_TIME: Duration = Duration::from_millis(100);
 const CHECK_WAIT: Duration = Duration::from_secs(55);
 
 /// Read limit for stored parameters. The desk accepts less.
-const PARAMS_BYTES_MAX: u64 = 1 << 20;
+pub(crate) const PARAMS_BYTES_MAX: u64 = 1 << 20;
 
 /// Runs checks in the worker's child processes.
 #[derive(Clone, Debug)]

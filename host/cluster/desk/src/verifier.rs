@@ -1,12 +1,16 @@
 //! Verifies proofs in child processes that never prove, so that no process checks its own proof.
 
+mod repeater;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
 use aureole_coordinator::{CircuitKey, Claim, Verdict, Verifier, VerifyError};
-use aureole_ledger::{CircuitFacts, Digest};
+use aureole_ledger::{CircuitFacts, Completion, Digest};
 use aureole_worker_engine::{Contract, Provers, Verdicts};
+
+pub use self::repeater::Repeater;
 
 /// The program, as receipts name it.
 const PROGRAM: &str = concat!("aureole ", env!("CARGO_PKG_VERSION"));
@@ -29,6 +33,7 @@ pub struct ChildVerifier {
     /// The ledger limits the number of circuits.
     large_circuits: Mutex<BTreeSet<Digest>>,
     builds: Mutex<BTreeMap<Digest, String>>,
+    repeater: Option<Repeater>,
 }
 
 // === impl ChildVerifier ===
@@ -41,6 +46,7 @@ impl ChildVerifier {
             large_circuits: Mutex::default(),
             provers,
             builds: Mutex::default(),
+            repeater: None,
         }
     }
 
@@ -49,6 +55,18 @@ impl ChildVerifier {
     pub fn with_large(mut self, provers: Provers) -> Self {
         self.large_provers = provers;
         self
+    }
+
+    /// Lets it run plugins, to check the circuits that workers report.
+    #[must_use]
+    pub fn with_repeater(mut self, repeater: Repeater) -> Self {
+        self.repeater = Some(repeater);
+        self
+    }
+
+    fn repeater(&self) -> Result<&Repeater, VerifyError> {
+        let repeater = self.repeater.as_ref();
+        repeater.ok_or_else(|| failed("it has no sandboxes"))
     }
 
     fn large_circuits(&self) -> MutexGuard<'_, BTreeSet<Digest>> {
@@ -74,25 +92,25 @@ impl ChildVerifier {
         circuit: Digest,
     ) -> Result<Option<Vec<u8>>, VerifyError> {
         let key = self.provers(&circuit).key_for_file(&circuit).await;
-        key.map_err(|error| VerifyError {
-            reason: error.to_string(),
-        })
+        key.map_err(failed)
     }
 
     /// Returns the file of a circuit's public parameters.
     pub(crate) async fn params_file(&self, circuit: Digest) -> Result<Vec<u8>, VerifyError> {
         let file = self.provers(&circuit).params_file(&circuit).await;
-        file.map_err(|error| VerifyError {
-            reason: error.to_string(),
-        })
+        file.map_err(failed)
     }
 
     /// Writes the contract that verifies a circuit's proofs on Ethereum.
     pub(crate) async fn contract(&self, circuit: Digest) -> Result<Contract, VerifyError> {
         let written = self.provers(&circuit).contract(&circuit).await;
-        written.map_err(|error| VerifyError {
-            reason: error.to_string(),
-        })
+        written.map_err(failed)
+    }
+}
+
+fn failed(error: impl ToString) -> VerifyError {
+    VerifyError {
+        reason: error.to_string(),
     }
 }
 
@@ -136,9 +154,7 @@ impl Verifier for ChildVerifier {
             return Ok(build.clone());
         }
         let crates = self.provers(&circuit).crates(&circuit).await;
-        let crates = crates.map_err(|error| VerifyError {
-            reason: error.to_string(),
-        })?;
+        let crates = crates.map_err(failed)?;
         let build = format!("{}, {crates}", self.build());
         let mut builds = self.builds();
         if builds.len() >= BUILDS_MAX {
@@ -169,17 +185,40 @@ impl Verifier for ChildVerifier {
         );
     }
 
+    async fn describes(
+        &self,
+        plugin: Digest,
+        inspection: &Completion,
+    ) -> Result<bool, VerifyError> {
+        let described = self.repeater()?.describes(&plugin, inspection);
+        described.await.map_err(failed)
+    }
+
+    async fn makes(
+        &self,
+        plugin: Digest,
+        params: Digest,
+        facts: &CircuitFacts,
+    ) -> Result<bool, VerifyError> {
+        // The circuit is not confirmed yet, so it is not remembered as a large one.
+        let provers = match facts.k >= LARGE_K {
+            true => &self.large_provers,
+            false => &self.provers,
+        };
+        let made = self.repeater()?.makes(&plugin, &params, facts, provers);
+        made.await.map_err(failed)
+    }
+
     async fn key(&self, circuit: Digest) -> Result<CircuitKey, VerifyError> {
-        let failed = |reason: String| VerifyError { reason };
         let key = self
             .provers(&circuit)
             .verifying_key(&circuit)
             .await
-            .map_err(|error| failed(error.to_string()))?;
+            .map_err(failed)?;
         let digest = key
             .key_digest
             .parse()
-            .map_err(|_| failed("the verifying key's digest is malformed".to_owned()))?;
+            .map_err(|_| failed("the verifying key's digest is malformed"))?;
         Ok(CircuitKey {
             digest,
             proof_bytes: key.proof_bytes,
@@ -192,9 +231,7 @@ impl Verifier for ChildVerifier {
             .map(|claim| (claim.public_inputs.as_slice(), claim.proof.as_slice()))
             .collect();
         let verdicts = self.provers(&circuit).verify_batch(&circuit, &pairs).await;
-        let verdicts = verdicts.map_err(|error| VerifyError {
-            reason: error.to_string(),
-        })?;
+        let verdicts = verdicts.map_err(failed)?;
         verdicts_on(claims, verdicts)
     }
 }

@@ -12,7 +12,7 @@ use std::slice;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use aureole_ledger::{CircuitFacts, Digest};
+use aureole_ledger::{CircuitFacts, Completion, Digest};
 use tokio::sync::{Notify, oneshot};
 use tokio::time::{Instant, timeout, timeout_at};
 use tracing::{Instrument as _, Span};
@@ -100,6 +100,25 @@ impl SharedVerifier {
     /// As [`Verifier::check`].
     pub(crate) async fn check(&self) -> Result<(), VerifyError> {
         self.verifier.check().await
+    }
+
+    /// As [`Verifier::describes`].
+    pub(crate) async fn describes(
+        &self,
+        plugin: Digest,
+        inspection: &Completion,
+    ) -> Result<bool, VerifyError> {
+        self.verifier.describes(plugin, inspection).await
+    }
+
+    /// As [`Verifier::makes`].
+    pub(crate) async fn makes(
+        &self,
+        plugin: Digest,
+        params: Digest,
+        facts: &CircuitFacts,
+    ) -> Result<bool, VerifyError> {
+        self.verifier.makes(plugin, params, facts).await
     }
 
     /// As [`Verifier::key`].

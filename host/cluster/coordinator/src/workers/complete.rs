@@ -23,7 +23,7 @@ use aureole_telemetry::{adopt, is_on};
 use futures::FutureExt as _;
 use tracing::{Instrument as _, Span};
 
-use super::confirm::Confirmation;
+use super::confirm::{Confirmation, Sender};
 use super::verifier::{NO_VERIFIER, VERIFIER_FAILED};
 use crate::inner::Inner;
 use crate::limits::{PUBLIC_INPUT_BYTES_MAX, VERIFIER_WAIT};
@@ -63,6 +63,7 @@ fn verify_span() -> Span {
 /// The result that a worker reports.
 pub(super) struct Reported {
     pub(super) worker: WorkerId,
+    pub(super) sender: Sender,
     pub(super) attempt: AttemptRef,
     pub(super) timings: Timings,
     pub(super) completion: Completion,
@@ -127,8 +128,8 @@ impl Inner {
             (Completion::Proved { .. }, None) => Err(invalid("its circuit is not known")),
             _ => match self.check_prepared(&reported).await {
                 Ok(Confirmation::Enough) => Ok((None, Acceptance::none())),
-                Ok(Confirmation::Needed(facts)) => {
-                    return self.ask_second_worker(reported, &facts).await.map(Some);
+                Ok(Confirmation::Needed(claim)) => {
+                    return self.ask_second_worker(reported, &claim).await.map(Some);
                 }
                 Err(problem) => Err(problem),
             },
@@ -289,7 +290,7 @@ impl Inner {
     /// Returns the verifier's build and a new salt, for the proof's leaf in the log of proofs.
     async fn acceptance(&self, facts: &CircuitFacts) -> Result<Acceptance, Problem> {
         let build = || self.verifier.build_for(facts.circuit_digest);
-        let verifier = self.ask_verifier(facts, build).await?;
+        let verifier = self.ask_verifier(&stored(facts), build).await?;
         let mut salt = [0; 32];
         getrandom::fill(&mut salt).map_err(|error| {
             Problem::new(
@@ -345,7 +346,7 @@ impl Inner {
                 .verify(facts.circuit_digest, claim.clone(), wait);
             verified.map(|(verdict, waited)| Ok((verdict?, waited)))
         };
-        let (verdict, waited) = self.ask_verifier(facts, verify).await?;
+        let (verdict, waited) = self.ask_verifier(&stored(facts), verify).await?;
         match verdict {
             Verdict::Valid => Ok((self.acceptance(facts).await?, waited)),
             Verdict::Invalid { reason } => Err(invalid(&reason)),
@@ -371,23 +372,20 @@ impl Inner {
         })
     }
 
-    /// Checks an inspection or a preparation: its blobs exist, and the verifier or a second worker has its key too.
+    /// Checks an inspection or a preparation: its blobs exist, it is confirmed, and the verifier has its key too.
     async fn check_prepared(&self, reported: &Reported) -> Result<Confirmation, Problem> {
         self.check_blobs(&reported.completion).await?;
-        match &reported.completion {
-            Completion::PluginInspected {
+        let confirmation = self.confirm(reported).await?;
+        if let Confirmation::Enough = confirmation
+            && let Completion::PluginInspected {
                 default_circuit: Some(facts),
                 ..
             }
-            | Completion::CircuitPrepared(facts) => {
-                let confirmation = self.confirm(reported, facts).await?;
-                if matches!(confirmation, Confirmation::Enough) {
-                    self.check_key(facts).await?;
-                }
-                Ok(confirmation)
-            }
-            _ => Ok(Confirmation::Enough),
+            | Completion::CircuitPrepared(facts) = &reported.completion
+        {
+            self.check_key(facts).await?;
         }
+        Ok(confirmation)
     }
 
     /// Lets the verifier make or read the circuit's key and compares it. This also caches the key for the
@@ -395,7 +393,7 @@ impl Inner {
     async fn check_key(&self, facts: &CircuitFacts) -> Result<(), Problem> {
         self.verifier.expect_key(facts);
         let key = || self.verifier.key(facts.circuit_digest);
-        let key = self.ask_verifier(facts, key).await?;
+        let key = self.ask_verifier(&stored(facts), key).await?;
         if (key.digest, key.proof_bytes) == (facts.key_digest, facts.proof_bytes) {
             return Ok(());
         }
@@ -473,6 +471,11 @@ fn blobs(completion: &Completion) -> Vec<(&'static str, Digest)> {
         Completion::CircuitPrepared(facts) => of_circuit(facts).to_vec(),
         Completion::Proved { .. } => Vec::new(),
     }
+}
+
+/// The blobs that the verifier reads for a circuit.
+const fn stored(facts: &CircuitFacts) -> [Digest; 2] {
+    [facts.circuit_digest, facts.report]
 }
 
 fn invalid(reason: &str) -> Problem {

@@ -1,76 +1,187 @@
-//! Has a second worker confirm a verifying key that the leader will read instead of making it.
+//! Confirms a worker's circuit and key, so that no single worker can choose them.
+//!
+//! The leader repeats the work itself, unless the circuit is too large for that to be cheap. Then a second worker
+//! repeats it, which must have another certificate: a worker chooses its own name, and a join token gives any number
+//! of certificates.
 //!
 //! The first worker's attempt ends with a problem that names its key, so the scheduler gives the task to another
-//! worker. A result counts when an attempt of another worker names the same key. The attempts are in the ledger, so a
-//! new leader goes on where the old one stopped.
+//! worker. The attempts are in the ledger, so a new leader goes on where the old one stopped.
 
 use aureole_api::codes::task::KEY_UNCONFIRMED;
 use aureole_api::internal::v1;
 use aureole_ledger::commands::OutgrowWorker;
 use aureole_ledger::limits::CIRCUIT_REPORT_BYTES_MAX;
-use aureole_ledger::{CircuitFacts, Outcome, Problem, WorkerId, has_second_worker};
-use serde_json::Value;
+use aureole_ledger::{
+    CertificateFacts, CircuitFacts, Completion, Digest, Outcome, Problem, State, TaskKind,
+    has_second_worker,
+};
+use serde_json::{Value, json};
 
 use super::complete::{KEY_MISMATCH, Reported, missing};
+use super::verifier::VERIFIER_FAILED;
 use crate::inner::Inner;
 use crate::proposer::ProposeError;
 use crate::wire;
 
+/// Begins the detail of an attempt that made a key. Later builds read stored details, so the words must stay.
+pub(super) const MADE_KEY: &str = "the worker made key";
+
+/// Stands between a claim's result and its sender.
+const SENT_BY: &str = ", sent by ";
+
+/// After so many results, the leader no longer waits for the scheduler to reach a worker with another certificate.
+const CLAIMS_MAX: usize = 8;
+
+/// Where a result comes from.
+#[derive(Clone, Debug)]
+pub(super) enum Sender {
+    /// The worker in the leader's own process.
+    Local,
+    /// Another process, with the certificate of its call. A cluster without TLS has none.
+    Remote(Option<CertificateFacts>),
+}
+
 /// Whether a key needs the word of another worker.
 pub(super) enum Confirmation {
-    /// The verifier makes the key itself, or two workers agree, or only this worker can make it.
+    /// The leader has repeated the work, or two workers agree.
     Enough,
-    Needed(CircuitFacts),
+    Needed(Claim),
 }
 
-/// Begins the detail of an attempt that made this key. The key's digest covers the circuit's. Later builds compare
-/// stored details with it, so the words must stay.
-fn claim(facts: &CircuitFacts) -> String {
-    format!("the worker made key {}", facts.key_digest)
+/// What one worker says of a circuit.
+#[derive(PartialEq, Eq)]
+pub(super) struct Claim {
+    result: String,
+    /// See [`holder`].
+    holder: String,
 }
+
+/// Identifies all certificates that one stolen file gives: those of a join token, or those of one name.
+fn holder(state: &State, certificate: &CertificateFacts) -> String {
+    let token = state.revocation_list().token_of(certificate);
+    let source = token.map_or_else(|| certificate.name.clone(), |token| token.to_string());
+    // Tenants read the attempts of their tasks, and need not learn the operator's names.
+    format!("{:.16}", Digest::of(source.as_bytes()).to_string())
+}
+
+// === impl Claim ===
+
+impl Claim {
+    fn new(facts: &CircuitFacts, report: &Value, holder: String) -> Self {
+        // The API names a proof's public inputs by the report.
+        let circuit = facts.circuit_digest.to_string();
+        let rest = json!([circuit, facts.k, report["public_inputs"], report["inputs"]]);
+        let rest = Digest::of(rest.to_string().as_bytes());
+        let result = format!("{MADE_KEY} {} with report {rest}", facts.key_digest);
+        Self { result, holder }
+    }
+
+    /// The detail of an attempt that ended for this reason.
+    fn detail(&self, reason: &str) -> String {
+        format!("{}{SENT_BY}{}: {reason}", self.result, self.holder)
+    }
+
+    fn read(problem: &Problem) -> Option<Self> {
+        let (result, rest) = problem.detail.split_once(SENT_BY)?;
+        let is_ours = [KEY_UNCONFIRMED.code, KEY_MISMATCH].contains(&&*problem.code);
+        (is_ours && result.starts_with(MADE_KEY)).then_some(Self {
+            result: result.to_owned(),
+            holder: rest.split_once(':')?.0.to_owned(),
+        })
+    }
+}
+
+// === impl Inner ===
 
 impl Inner {
-    /// Compares a stored key with those that other workers made for the same task.
-    pub(super) async fn confirm(
-        &self,
-        reported: &Reported,
-        facts: &CircuitFacts,
-    ) -> Result<Confirmation, Problem> {
+    /// Confirms an inspection or a preparation.
+    pub(super) async fn confirm(&self, reported: &Reported) -> Result<Confirmation, Problem> {
+        let Sender::Remote(certificate) = &reported.sender else {
+            return Ok(Confirmation::Enough);
+        };
+        let work = self
+            .facts
+            .read(|state| match state.task(&reported.attempt.task)?.kind {
+                TaskKind::InspectPlugin { plugin } => Some((plugin, None)),
+                kind => state
+                    .circuit(&kind.circuit()?)
+                    .map(|it| (it.plugin, Some(it.params))),
+            });
+        let gone = || Problem::new(VERIFIER_FAILED, "the task's circuit is no longer known");
+        let (plugin, params) = work.ok_or_else(gone)?;
+        let circuit = match &reported.completion {
+            Completion::CircuitPrepared(facts) => params.zip(Some(*facts)),
+            inspection @ Completion::PluginInspected {
+                default_params,
+                default_circuit,
+                ..
+            } => {
+                let describes = || self.verifier.describes(plugin, inspection);
+                same(
+                    self.ask_verifier(&[plugin], describes).await?,
+                    "description",
+                )?;
+                default_params.zip(*default_circuit)
+            }
+            Completion::Proved { .. } => None,
+        };
+        let Some((params, facts)) = circuit else {
+            return Ok(Confirmation::Enough);
+        };
+        let repeat = async || {
+            let makes = || self.verifier.makes(plugin, params, &facts);
+            let blobs = [plugin, params, facts.circuit_digest, facts.report];
+            let is_same = self.ask_verifier(&blobs, makes).await?;
+            same(is_same, "circuit or key").map(|()| Confirmation::Enough)
+        };
+        let Some(certificate) = certificate else {
+            return repeat().await;
+        };
         let report = self
             .depot
             .get(&facts.report, CIRCUIT_REPORT_BYTES_MAX)
             .await;
         let report = report.map_err(|error| missing("report", &error))?;
         let report: Value = serde_json::from_slice(&report).unwrap_or_default();
-        if report["verifying_key"].is_null() {
+        let holder = self.facts.read(|state| holder(state, certificate));
+        let (claim, earlier) = (Claim::new(&facts, &report, holder), self.claims(reported));
+        let mut others = earlier.iter().filter(|it| it.holder != claim.holder);
+        if others.clone().any(|it| it.result == claim.result) {
             return Ok(Confirmation::Enough);
         }
-        let (claim, others) = (claim(facts), self.claims_of_others(reported));
-        if others.iter().any(|(_, detail)| detail.starts_with(&claim)) {
-            return Ok(Confirmation::Enough);
+        if others.next().is_some() {
+            let detail = claim.detail("another worker made another");
+            return Err(Problem::new(KEY_MISMATCH, detail));
         }
-        if let Some((other, _)) = others.last() {
-            return Err(Problem::new(
-                KEY_MISMATCH,
-                format!("{claim}, and worker {other} made another"),
-            ));
+        let may_ask =
+            async || earlier.len() < CLAIMS_MAX && self.has_second_worker(reported, &claim).await;
+        // Only a large circuit's report has its key.
+        if !report["verifying_key"].is_null() && may_ask().await {
+            return Ok(Confirmation::Needed(claim));
         }
-        if !self.has_second_worker(reported) {
-            self.hub.workers_returned().await;
+        match repeat().await {
+            Err(problem) if problem.code == VERIFIER_FAILED => match may_ask().await {
+                true => Ok(Confirmation::Needed(claim)),
+                false => {
+                    let detail = format!(
+                        "the leader cannot repeat the worker's circuit, and no worker with another certificate can: \
+                         add such a worker, or give the coordinators the workers' memory and limits; {}",
+                        problem.detail
+                    );
+                    Err(Problem::new(VERIFIER_FAILED, detail))
+                }
+            },
+            repeated => repeated,
         }
-        Ok(match self.has_second_worker(reported) {
-            true => Confirmation::Needed(*facts),
-            false => Confirmation::Enough,
-        })
     }
 
     /// Records the worker's key and queues the task again. The attempt is no strike.
     pub(super) async fn ask_second_worker(
         &self,
         reported: Reported,
-        facts: &CircuitFacts,
+        claim: &Claim,
     ) -> Result<v1::CompleteReply, ProposeError> {
-        let detail = format!("{}, which a second worker has to confirm", claim(facts));
+        let detail = claim.detail("a second worker has to confirm it");
         let command = OutgrowWorker {
             task: reported.attempt.task,
             attempt: reported.attempt.attempt,
@@ -86,43 +197,51 @@ impl Inner {
         })
     }
 
-    /// Returns the other workers that made a key for the task, each with the detail that names it.
-    fn claims_of_others(&self, reported: &Reported) -> Vec<(WorkerId, String)> {
+    /// Returns what the task's earlier attempts have claimed.
+    fn claims(&self, reported: &Reported) -> Vec<Claim> {
         self.facts.read(|state| {
-            let attempts = state
-                .task(&reported.attempt.task)
-                .into_iter()
-                .flat_map(|task| &task.attempts);
-            let claims = attempts
-                .filter(|it| it.worker != reported.worker)
-                .filter_map(|attempt| {
-                    let problem = attempt.problem.as_ref()?;
-                    let has_key = [KEY_UNCONFIRMED.code, KEY_MISMATCH].contains(&&*problem.code);
-                    has_key.then(|| (attempt.worker.clone(), problem.detail.clone()))
-                });
-            claims.collect()
+            let task = state.task(&reported.attempt.task);
+            let attempts = task.into_iter().flat_map(|task| &task.attempts);
+            let problems = attempts.filter_map(|attempt| attempt.problem.as_ref());
+            problems.filter_map(Claim::read).collect()
         })
     }
 
-    fn has_second_worker(&self, reported: &Reported) -> bool {
-        let (workers, backends) = (self.hub.views(self.clock.now()), self.placement.backends());
-        self.facts.read(|state| {
-            let task = state.task(&reported.attempt.task);
-            task.is_some_and(|task| {
-                has_second_worker(state, task, &reported.worker, &workers, &backends)
+    /// Whether a worker with another certificate can repeat the task. A new leader first waits for its workers.
+    async fn has_second_worker(&self, reported: &Reported, claim: &Claim) -> bool {
+        let look = || {
+            let (mut workers, backends) =
+                (self.hub.views(self.clock.now()), self.placement.backends());
+            self.facts.read(|state| {
+                workers.retain(|view| {
+                    let certificate = state.certificate_of(&view.id);
+                    certificate.is_some_and(|it| holder(state, it) != claim.holder)
+                });
+                state.task(&reported.attempt.task).is_some_and(|task| {
+                    has_second_worker(state, task, &reported.worker, &workers, &backends)
+                })
             })
-        })
+        };
+        look() || {
+            self.hub.workers_returned().await;
+            look()
+        }
     }
+}
+
+fn same(is_same: bool, what: &str) -> Result<(), Problem> {
+    let detail = format!("the worker reported another {what} than the plugin gives on the leader");
+    is_same
+        .then_some(())
+        .ok_or_else(|| Problem::new(KEY_MISMATCH, detail))
 }
 
 #[cfg(test)]
 mod tests {
-    use aureole_ledger::Digest;
-
     use super::*;
 
     #[test]
-    fn a_claim_has_the_words_that_released_leaders_stored() {
+    fn a_claim_is_read_back_from_the_words_that_the_ledger_stores() {
         let facts = CircuitFacts {
             circuit_digest: Digest::from_bytes([1; 32]),
             key_digest: Digest::from_bytes([0xab; 32]),
@@ -132,7 +251,13 @@ mod tests {
             memory_bytes: 0,
             work: 0,
         };
-        let stored = format!("the worker made key {}", "ab".repeat(32));
-        assert_eq!(claim(&facts), stored);
+        let rest = Digest::of(format!(r#"["{}",4,null,null]"#, "01".repeat(32)).as_bytes());
+        let stored = format!(
+            "the worker made key {} with report {rest}, sent by 0f: why",
+            "ab".repeat(32)
+        );
+        let claim = Claim::new(&facts, &Value::Null, "0f".to_owned());
+        assert_eq!(claim.detail("why"), stored);
+        assert!(Claim::read(&Problem::new(KEY_MISMATCH, stored)) == Some(claim));
     }
 }

@@ -5,6 +5,7 @@ use aureole_ledger::{
     AttemptRef, Command, Outcome, Problem, State, TaskRecord, WorkerId, codes, is_workers_refusal,
 };
 
+use super::confirm::MADE_KEY;
 use crate::inner::Inner;
 use crate::limits::PARAMS_WAIT_MAX_MS;
 use crate::proposer::ProposeError;
@@ -47,7 +48,12 @@ impl Reported {
 impl Inner {
     /// Ends the attempt. If only this worker cannot run the task, the attempt is no strike.
     pub(super) async fn fail(&self, reported: Reported) -> Result<(), ProposeError> {
-        let reported = reported.explained();
+        let mut reported = reported.explained();
+        if reported.problem.detail.starts_with(MADE_KEY) {
+            // These words would count as another worker's confirmation.
+            reported.problem =
+                Problem::new(&reported.problem.code, "the worker gave no usable reason");
+        }
         let retryable = reported.retryable || wire::is_handed_back(&reported.problem);
         let is_unable =
             reported.needed_bytes > 0 || (!retryable && self.may_succeed_later(&reported));

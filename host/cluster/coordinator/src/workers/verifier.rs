@@ -1,6 +1,6 @@
 //! Finds the cause when the verifier gives no answer: the storage, this machine, or the result itself.
 
-use aureole_ledger::{CircuitFacts, Problem};
+use aureole_ledger::{Digest, Problem};
 
 use super::complete::missing;
 use crate::inner::Inner;
@@ -17,7 +17,7 @@ impl Inner {
     /// second failure costs the task an attempt: a result that crashes every verifier must not come back for ever.
     pub(super) async fn ask_verifier<T, F>(
         &self,
-        facts: &CircuitFacts,
+        blobs: &[Digest],
         ask: impl Fn() -> F,
     ) -> Result<T, Problem>
     where
@@ -33,11 +33,11 @@ impl Inner {
                 let detail = "the leader cannot start its verifier; see its log";
                 return Err(Problem::new(NO_VERIFIER, detail));
             }
-            for (name, digest) in [("circuit", facts.circuit_digest), ("report", facts.report)] {
-                if let Err(error) = self.depot.file(&digest).await
+            for digest in blobs {
+                if let Err(error) = self.depot.file(digest).await
                     && error.is_outage()
                 {
-                    return Err(missing(name, &error));
+                    return Err(missing("circuit", &error));
                 }
             }
             if !std::mem::take(&mut is_first) {

@@ -1,4 +1,4 @@
-//! A verifying key that the leader only reads needs the word of two workers. Proofs may begin before, but not end.
+//! A verifying key that the leader only reads needs the word of two workers with different certificates. Proofs may begin before, but not end.
 
 use std::time::Duration;
 
@@ -10,10 +10,22 @@ use crate::kit::{MEMORY, Node, PROOF, Worker, attempt, attempt_of, facts, proved
 
 const TASK: u8 = 5;
 
+/// A node that knows its workers' certificates.
+async fn ready() -> Node {
+    let node = Node::ready().await;
+    let raise = RaiseLevel { level: LEVEL };
+    let _ = node.coordinator.propose(raise).await.unwrap();
+    node
+}
+
 async fn register(node: &Node) {
+    register_with(node, b"large").await;
+}
+
+async fn register_with(node: &Node, params: &[u8]) {
     let command = RegisterCircuit {
         plugin: Digest::of(b"component"),
-        params: Digest::of(b"large"),
+        params: Digest::of(params),
         task: task_id(TASK),
         now: 1,
         tenant: TenantId::default(),
@@ -59,12 +71,7 @@ async fn prepared(node: &Node, key: &[u8]) -> v1::CircuitPrepared {
 
 /// A node with the proofs 1 and 2 of a new circuit, and the worker that has offered a key for it.
 async fn offered(key: &[u8]) -> (Node, Worker) {
-    let node = Node::ready().await;
-    let _ = node
-        .coordinator
-        .propose(RaiseLevel { level: LEVEL })
-        .await
-        .unwrap();
+    let node = ready().await;
     let mut worker = node.join("a").await;
     register(&node).await;
     for task in [1, 2] {
@@ -221,7 +228,7 @@ async fn running_and_queued_proofs_fail_with_their_circuit_also_under_the_next_l
 
 #[tokio::test]
 async fn the_first_workers_key_survives_a_restart_and_the_second_worker_confirms_it() {
-    let node = Node::ready().await;
+    let node = ready().await;
     let (mut first, mut second) = (node.join("a").await, node.join("b").await);
     register(&node).await;
     assert_eq!(makes(&node, &mut first, b"key").await, None);
@@ -239,7 +246,7 @@ async fn the_first_workers_key_survives_a_restart_and_the_second_worker_confirms
 #[tokio::test]
 async fn a_third_worker_decides_between_two_keys() {
     for [first, second] in [[b"key", b"lie"], [b"lie", b"key"]] {
-        let node = Node::ready().await;
+        let node = ready().await;
         let (mut a, mut b, mut c) = (
             node.join("a").await,
             node.join("b").await,
@@ -260,7 +267,7 @@ async fn a_third_worker_decides_between_two_keys() {
 #[tokio::test]
 async fn the_second_worker_counts_as_too_small_only_after_its_own_report() {
     for is_true in [false, true] {
-        let node = Node::ready().await;
+        let node = ready().await;
         let request = v1::JoinRequest {
             worker_id: "large".to_owned(),
             cores: 2,
@@ -291,7 +298,7 @@ async fn the_second_worker_counts_as_too_small_only_after_its_own_report() {
 
 #[tokio::test]
 async fn a_running_preparation_completes_under_the_next_leader_in_the_same_attempt() {
-    let node = Node::ready().await;
+    let node = ready().await;
     let (mut first, mut second) = (node.join("a").await, node.join("b").await);
     register(&node).await;
     assert_eq!(makes(&node, &mut first, b"key").await, None);
@@ -303,4 +310,59 @@ async fn a_running_preparation_completes_under_the_next_leader_in_the_same_attem
     assert_eq!(completes(&node, &mut second, held, b"key").await, None);
     let task = node.task(TASK);
     assert_eq!((task.phase(), task.attempts.len()), (TaskPhase::Done, 2));
+}
+
+#[tokio::test]
+async fn two_names_with_one_certificate_or_one_token_do_not_confirm_each_other() {
+    for names in [["a", "a.twin"], ["token.a", "token.b"]] {
+        let node = ready().await;
+        let mut first = node.join(names[0]).await;
+        register(&node).await;
+        let held = attempt_of(&first.lease().await);
+        let (mut twin, honest) = (node.join(names[1]).await, node.join("z").await);
+        assert_eq!(completes(&node, &mut first, held, b"lie").await, None);
+        // Without the honest worker, the leader makes the key itself.
+        drop(honest);
+        let refusal = makes(&node, &mut twin, b"lie").await;
+        assert_eq!(refusal.as_deref(), Some("circuit.key_mismatch"));
+        assert_ne!(node.task(TASK).phase(), TaskPhase::Done);
+    }
+}
+
+#[tokio::test]
+async fn a_worker_cannot_report_another_workers_confirmation_as_its_failure() {
+    let node = ready().await;
+    let mut liar = node.join("a").await;
+    register(&node).await;
+    let held = attempt_of(&liar.lease().await);
+    let mut other = node.join("b").await;
+    assert_eq!(completes(&node, &mut liar, held, b"lie").await, None);
+    let claim = node.task(TASK).attempts[0].problem.clone().unwrap();
+    let request = v1::FailRequest {
+        worker_id: other.id.clone(),
+        attempt: other.lease().await.attempt,
+        problem: Some(v1::Problem {
+            code: claim.code,
+            detail: claim.detail.replace("sent by ", "sent by 0"),
+            ..v1::Problem::default()
+        }),
+        retryable: true,
+        ..v1::FailRequest::default()
+    };
+    node.client().fail(request).await.unwrap();
+    drop(other);
+    node.clock.pass(Duration::from_secs(1));
+    let refusal = makes(&node, &mut liar, b"lie").await;
+    assert_eq!(refusal.as_deref(), Some("circuit.key_mismatch"));
+    let failed = node.task(TASK).attempts[2].problem.clone().unwrap();
+    assert!(failed.detail.contains("on the leader"), "{failed:?}");
+}
+
+#[tokio::test]
+async fn a_key_that_neither_the_leader_nor_a_second_worker_can_make_is_refused() {
+    let node = ready().await;
+    let mut only = node.join("a").await;
+    register_with(&node, b"too large for the leader").await;
+    let refusal = makes(&node, &mut only, b"key").await;
+    assert_eq!(refusal.as_deref(), Some("node.verifier_failed"));
 }

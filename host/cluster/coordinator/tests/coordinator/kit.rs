@@ -15,8 +15,9 @@ use aureole_coordinator::{
 };
 use aureole_ledger::commands::{CompleteTask, LeaseTask, RegisterPlugin, SharePlugin, SubmitTask};
 use aureole_ledger::{
-    Acceptance, CircuitFacts, CircuitId, Command, Completion, Digest, Outcome, Priority, Reading,
-    TaskId, TaskRecord, TenantId, Timings, Visibility, WorkerId,
+    Acceptance, CertificateFacts, CertificateId, CertificateOrigin, CircuitFacts, CircuitId,
+    Command, Completion, Digest, Outcome, Priority, Reading, TaskId, TaskRecord, TenantId, Timings,
+    Visibility, WorkerId,
 };
 use aureole_store::Depot;
 use tempfile::TempDir;
@@ -68,6 +69,24 @@ pub(crate) struct Script;
 impl Verifier for Script {
     fn build(&self) -> &str {
         "a test"
+    }
+
+    async fn describes(&self, _: Digest, _: &Completion) -> Result<bool, VerifyError> {
+        Ok(true)
+    }
+
+    async fn makes(
+        &self,
+        _: Digest,
+        params: Digest,
+        made: &CircuitFacts,
+    ) -> Result<bool, VerifyError> {
+        match params == Digest::of(b"too large for the leader") {
+            true => Err(VerifyError {
+                reason: "out of memory".to_owned(),
+            }),
+            false => Ok(made.key_digest == facts().key_digest),
+        }
     }
 
     async fn key(&self, circuit: Digest) -> Result<CircuitKey, VerifyError> {
@@ -340,6 +359,34 @@ pub(crate) struct Worker {
     pub(crate) stream: Streaming<v1::Assignment>,
 }
 
+/// A worker's call, with its certificate. The names `a` and `a.twin` have the same one, and those that begin with
+/// `token.` have different ones from one join token.
+fn certified<T>(worker: &str, message: T) -> tonic::Request<T> {
+    let (name, origin) = match worker.split_once('.') {
+        Some(("token", _)) => (
+            worker,
+            CertificateOrigin::Token(aureole_ledger::TokenId::from_bytes([1; 8])),
+        ),
+        other => (other.map_or(worker, |it| it.0), CertificateOrigin::Operator),
+    };
+    let id = CertificateId::from_bytes(
+        *Digest::of(name.as_bytes())
+            .as_bytes()
+            .first_chunk()
+            .unwrap(),
+    );
+    let mut request = tonic::Request::new(message);
+    request.extensions_mut().insert(CertificateFacts {
+        id,
+        name: format!("aureole://test/worker/{name}"),
+        origin,
+        signed_at: 0,
+        expires_at: u64::MAX,
+        authority: id,
+    });
+    request
+}
+
 impl Worker {
     pub(crate) async fn join(client: Client, id: &str, running: &[v1::AttemptId]) -> Self {
         let request = v1::JoinRequest {
@@ -355,7 +402,11 @@ impl Worker {
 
     pub(crate) async fn join_as(mut client: Client, request: v1::JoinRequest) -> Self {
         let id = request.worker_id.clone();
-        let stream = client.join(request).await.unwrap().into_inner();
+        let stream = client
+            .join(certified(&id, request))
+            .await
+            .unwrap()
+            .into_inner();
         Self { id, client, stream }
     }
 
@@ -390,7 +441,7 @@ impl Worker {
             ..v1::HeartbeatRequest::default()
         };
         self.client
-            .heartbeat(request)
+            .heartbeat(certified(&self.id, request))
             .await
             .unwrap()
             .into_inner()
@@ -448,7 +499,7 @@ impl Worker {
             ..v1::CompleteRequest::default()
         };
         self.client
-            .complete(request)
+            .complete(certified(&self.id, request))
             .await
             .unwrap()
             .into_inner()

@@ -52,7 +52,7 @@ use crate::restore::{self, Hold, HoldGuard};
 use crate::secret::Secret;
 use crate::tls::{Role, Transport};
 use crate::upkeep::UpkeepService;
-use crate::verifier::ChildVerifier;
+use crate::verifier::{ChildVerifier, Repeater};
 
 /// The default id of a single coordinator.
 const SINGLE_ID: u64 = 1;
@@ -123,7 +123,12 @@ impl Member {
         // API callers and task completions have separate verifiers, so neither waits for the other.
         let verifications = super::verifying::verifications(config, &blobs, meters.verify())?;
         let provers = || Provers::new(verifier_config.clone(), blobs.clone());
-        let verifier = Arc::new(ChildVerifier::new(provers()).with_large(provers()));
+        let mut sandboxes = sandboxes_config(config, &verifier_config);
+        sandboxes.size = 2;
+        let sandboxes = Sandboxes::new(sandboxes, blobs.clone())?;
+        let repeater = Repeater::new(sandboxes, verifier_config.clone(), blobs.clone());
+        let verifier = ChildVerifier::new(provers()).with_large(provers());
+        let verifier = Arc::new(verifier.with_repeater(repeater));
         let mut member = member_config(config, transport)?;
         member.meters = meters.leader();
         member.disk_hangs = Arc::clone(disk_hangs);
@@ -173,7 +178,8 @@ impl Member {
             links,
             checkpoint_signer.clone(),
         );
-        let router = tonic::transport::Server::builder().add_service(coordinator.workers_service());
+        let router =
+            tonic::transport::Server::builder().add_service(coordinator.local_workers_service());
         let (link, served) = Link::serve(router, stop.clone());
         Ok(Self {
             coordinator,
