@@ -382,6 +382,32 @@ const STORIES = {
     await page.unrouteAll({ behavior: "ignoreErrors" });
   },
 
+  async recipients() {
+    await api("PUT", "admin/tenants/acme", {});
+    const { secret } = await api("POST", "admin/keys", { tenant: "acme", role: "submitter" });
+    /** @type {(name: string, bearer?: string) => Promise<void>} */
+    const proved = async (name, bearer) => {
+      const { digest, input_schema: schema } = await api("PUT", `plugins/${name}/visibility`, { visibility: "public" });
+      const { id } = await api("POST", "tasks", { plugin: digest, input: schema.examples?.[0] ?? { start: 3 } }, bearer);
+      await browser.goto("#/tasks", "Tasks");
+      await browser.goto(`#/tasks/${id}`, "Task of");
+      await press("Verify here");
+    };
+    await logIn("#/tasks");
+    await proved("workload");
+    await sees("All checks passed.");
+    await sees("A recipient needs this digest");
+    await proved("workload", secret);
+    await sees("Another tenant chose that circuit");
+    await lacks("All checks passed.");
+
+    await proved("member");
+    await sees("All checks passed.");
+    await sees("is in the log of");
+    const [file] = await Promise.all([page.waitForEvent("download"), press("Download the proof file")]);
+    assert.match(file.suggestedFilename(), /^proof-[0-9a-f]{16}\.json$/);
+  },
+
   async lists() {
     // The page asks for one task at a time, as if the list were long.
     await page.route(/v1\/tasks\?/, (/** @type {{ continue(changes: object): void, request(): { url(): string } }} */ route) =>

@@ -125,6 +125,14 @@ async fn typed_input_reaches_the_page_that_proves_and_outlasts_its_prover() -> a
 }
 
 #[tokio::test]
+async fn a_tasks_page_vouches_for_no_strangers_circuit_and_names_no_anonymous_task()
+-> anyhow::Result<()> {
+    let node = Node::with_plugins(&["member"]).await?;
+    node.upload(fs::read(fixture_path("workload")?)?).await?;
+    truth(node.url(), &["recipients"]).await
+}
+
+#[tokio::test]
 async fn a_list_keeps_updating_or_says_that_it_is_paused() -> anyhow::Result<()> {
     truth_of_a_node("lists").await
 }
