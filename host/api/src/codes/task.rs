@@ -26,7 +26,7 @@ codes! {
         "A finished task cannot be cancelled.",
         "GET /api/v1/tasks/{id} shows how it ended.";
     FORGOTTEN = "task.forgotten", 409, "the task of this Idempotency-Key is no longer stored",
-        "An earlier request with this key made a task. It has ended and is no longer in the history: there is no archive, or the task was older than the archive keeps.",
+        "An earlier request with this key made a task. It has ended and is no longer in the history, because it was older than the archive keeps.",
         "To prove it again, submit it with another Idempotency-Key.";
     CANCELLED = "task.cancelled", 409, "the task was cancelled",
         "A client cancelled the task before it finished.",
