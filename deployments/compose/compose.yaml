@@ -317,7 +317,8 @@ services:
       AUREOLE_ADMIN: /admin
     entrypoint: [aureole, cluster]
     command: [status]
-    volumes: ["admin:/admin:ro"]
+    # It keeps the list of refused certificates there.
+    volumes: ["admin:/admin"]
 
 networks:
   internal: {internal: true}

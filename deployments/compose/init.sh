@@ -96,10 +96,11 @@ refill() {
     certificate "$1" "$hosts"
 }
 
-# authority STEP: this container has no network, so `drop` cannot ask the coordinators who uses the old one.
+# authority STEP: this container has no network, so it cannot ask the coordinators. The service `admin` keeps
+# the revocations in its volume.
 authority() {
-    [ "$1" != drop ] || set -- drop --force
-    aureole cluster authority "$@" --dir "$dir" > /dev/null
+    said=$(aureole cluster authority "$@" --force --dir "$dir")
+    echo "$said" | sed -n '/^left out/p'
     owned coordinator-1 coordinator-2 coordinator-3 gateway-1 gateway-2 worker-1 worker-2 worker admin
     echo "done; before the next step, check that 'admin certificates' shows every process as connected"
 }

@@ -80,9 +80,9 @@ fn the_file_covers_exactly_the_hosts_also_after_new_hosts_and_a_new_authority() 
     )?;
     ensure!(fs::read(folder.join(BROWSERS))? == before);
 
-    for step in ["new --dir D", "renew --dir D", "drop --dir D --force"] {
+    for step in ["new", "renew", "drop"] {
         ensure!(vouches(folder, BROWSERS, "elsewhere/api.pem")?, "{step}");
-        run(folder, &format!("cluster authority {step}"))?;
+        run(folder, &format!("cluster authority {step} --dir D --force"))?;
         is_limited()?;
     }
     ensure!(!vouches(folder, BROWSERS, "elsewhere/api.pem")?);

@@ -12,3 +12,5 @@ mod kit;
 mod lifetime;
 mod renewal;
 mod revocation;
+mod revoked_coordinator;
+mod stays_revoked;

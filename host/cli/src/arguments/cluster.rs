@@ -113,7 +113,8 @@ pub(crate) enum Cluster {
     },
     /// Shut out every holder of a certificate or a join token, for good
     ///
-    /// This covers the certificate's copies and renewals. Their running tasks go to other workers.
+    /// This covers the certificate's copies, its automatic renewals, and the certificates that it has replaced.
+    /// Their running tasks go to other workers.
     Revoke {
         #[command(flatten)]
         target: Revocable,
@@ -126,7 +127,8 @@ pub(crate) enum Cluster {
     /// Replace a stolen or old certificate authority while the cluster works
     ///
     /// Run `new`, `renew` and `drop` in this order. Each changes the folders below DIR. Bring them to their machines
-    /// before the next step; the processes take them without a restart.
+    /// before the next step; the processes take them without a restart. The folders of revoked and removed processes
+    /// are left out.
     #[command(subcommand)]
     Authority(AuthorityStep),
     /// Remove unused data from the disks of all coordinators
@@ -198,34 +200,35 @@ pub(crate) enum Cluster {
 #[derive(Debug, Subcommand)]
 pub(crate) enum AuthorityStep {
     /// Make a new authority, and let every folder trust both. Earlier join tokens stop working
-    New {
-        /// Folder of `cluster init`
-        #[arg(long, value_name = "DIR")]
-        dir: PathBuf,
-    },
-    /// Give every folder a new key and a certificate of the new authority, also that of a revoked process
-    Renew {
-        /// Folder of `cluster init`
-        #[arg(long, value_name = "DIR")]
-        dir: PathBuf,
-    },
+    New(AuthorityFolder),
+    /// Give every folder a new key and a certificate of the new authority
+    Renew(AuthorityFolder),
     /// Let every folder trust only the new authority
-    Drop {
-        /// Folder of `cluster init`
-        #[arg(long, value_name = "DIR")]
-        dir: PathBuf,
-        /// Internal addresses of coordinators. They are asked first whether a process still uses the old authority
-        #[arg(
-            long,
-            value_name = "HOST:PORT,...",
-            env = "AUREOLE_COORDINATOR",
-            required_unless_present = "force"
-        )]
-        coordinator: Option<String>,
-        /// Do not ask the coordinators. Processes that still use the old authority are shut out
-        #[arg(long)]
-        force: bool,
-    },
+    Drop(AuthorityFolder),
+}
+
+/// What each step of replacing the authority needs.
+#[derive(Debug, Args)]
+pub(crate) struct AuthorityFolder {
+    /// Folder of `cluster init`
+    #[arg(long, value_name = "DIR")]
+    pub(crate) dir: PathBuf,
+    /// Internal addresses of coordinators. They say which certificates are revoked, and whether a process still
+    /// uses the old authority
+    #[arg(
+        long,
+        value_name = "HOST:PORT,...",
+        env = "AUREOLE_COORDINATOR",
+        required_unless_present = "force"
+    )]
+    pub(crate) coordinator: Option<String>,
+    /// Folder of the admin's certificate. Default: `admin` in the folder of `cluster init`
+    #[arg(long, value_name = "DIR")]
+    pub(crate) admin: Option<PathBuf>,
+    /// Do not ask the coordinators. Only the revocations that the admin's last command saw are known, and `drop`
+    /// shuts out processes that still use the old authority
+    #[arg(long)]
+    pub(crate) force: bool,
 }
 
 /// The ways to name what is revoked.

@@ -8,6 +8,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{anyhow, ensure};
+use aureole_ledger::Denylist;
 use aureole_node::tls::{Authority, Identity, Role, Transport};
 use aureole_node::{
     ArchiveReport, ClusterReport, Collection, Config, MemberReport, Operator, Plan, expiry,
@@ -63,7 +64,9 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
             access,
         } => {
             let target = revoke::target(target, unseen)?;
-            return revoke::run(context, &operator(&access).await?, target).await;
+            revoke::run(context, &operator(&access).await?, target).await?;
+            denylist(&access).await;
+            return Ok(());
         }
         Cluster::Authority(step) => return authority::run(context, step).await,
         Cluster::Gc { dry_run, access } => {
@@ -82,8 +85,16 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
             id,
             address,
             access,
-        } => add(context, &operator(&access).await?, id, &address).await?,
-        Cluster::Remove { id, access } => operator(&access).await?.remove(id).await?,
+        } => {
+            let standing = add(context, &operator(&access).await?, id, &address).await?;
+            denylist(&access).await;
+            standing
+        }
+        Cluster::Remove { id, access } => {
+            let standing = operator(&access).await?.remove(id).await?;
+            denylist(&access).await;
+            standing
+        }
         Cluster::TransferLeader { id, access } => operator(&access).await?.transfer(id).await?,
     };
     print::result(context.output, &standing, show)
@@ -291,7 +302,31 @@ async fn operator(access: &CoordinatorAccess) -> anyhow::Result<Operator> {
         None => Transport::Plain,
     };
     let addresses: Vec<&str> = coordinator.split(',').map(str::trim).collect();
+    if let Some(folder) = admin {
+        Operator::learn_denylist(&addresses, addresses.len() / 2 + 1, &transport, folder).await;
+    }
     Ok(Operator::reach(&addresses, &transport).await?)
+}
+
+/// Asks every coordinator which certificates are refused. The administrator's folder keeps the answer, because the
+/// next command may reach only a revoked coordinator.
+async fn denylist(access: &CoordinatorAccess) -> Denylist {
+    if let CoordinatorAccess::Address {
+        coordinator,
+        admin: Some(folder),
+    } = access
+        && let Ok(identity) = Identity::load(folder, Role::Admin)
+    {
+        let addresses: Vec<&str> = coordinator.split(',').map(str::trim).collect();
+        return Operator::learn_denylist(
+            &addresses,
+            addresses.len(),
+            &Transport::tls(identity),
+            folder,
+        )
+        .await;
+    }
+    Denylist::default()
 }
 
 fn show(standing: &ClusterReport) {

@@ -6,14 +6,14 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use aureole_ledger::CertificateOrigin;
+use aureole_ledger::{CertificateId, CertificateOrigin};
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateSigningRequestParams, DnType,
     ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose, PublicKeyData, SanType,
 };
 use time::OffsetDateTime;
 
-use super::certificate::{BACKDATED_SECONDS, origin_uri};
+use super::certificate::{BACKDATED_SECONDS, REPLACES, origin_uri};
 use super::identity::{AUTHORITY, Texts};
 use super::{
     COORDINATOR_NAME, Certificate, FileError, Identity, IdentityError, Name, Role, read,
@@ -28,6 +28,9 @@ pub(crate) const DAY: Duration = Duration::from_secs(86_400);
 /// The life of an authority, and of the certificates that an operator makes. No process could renew those, and a
 /// revocation ends them earlier.
 pub(crate) const LIFETIME: Duration = DAY.saturating_mul(3_650);
+
+/// How many earlier certificates a new one names. Monthly renewals for an authority's whole life fit, in 5 KiB.
+const REPLACED_MAX: usize = 128;
 
 /// Why an operation of the authority failed.
 #[derive(Debug, thiserror::Error)]
@@ -214,7 +217,8 @@ impl Authority {
         let name = self.name(role, process)?;
         let request = CertificateSigningRequestParams::from_der(&request.into())
             .map_err(failed("read a request"))?;
-        let certificate = self.certify(&name, &request.public_key, lifetime(origin), origin)?;
+        let certificate =
+            self.certify(&name, &request.public_key, lifetime(origin), origin, &[])?;
         Ok((name, certificate))
     }
 
@@ -260,9 +264,18 @@ impl Authority {
         process: &str,
         lifetime: Duration,
     ) -> Result<Identity, AuthorityError> {
+        self.issue_in_place_of(&self.name(role, process)?, lifetime, &[])
+    }
+
+    fn issue_in_place_of(
+        &self,
+        name: &Name,
+        lifetime: Duration,
+        replaced: &[CertificateId],
+    ) -> Result<Identity, AuthorityError> {
         let key = KeyPair::generate().map_err(failed("make a key"))?;
-        let name = self.name(role, process)?;
-        let certificate = self.certify(&name, &key, lifetime, CertificateOrigin::Operator)?;
+        let certificate =
+            self.certify(name, &key, lifetime, CertificateOrigin::Operator, replaced)?;
         let texts = Texts {
             authority: self.certificate_pem.clone(),
             certificate,
@@ -288,7 +301,7 @@ impl Authority {
         let key =
             rcgen::SubjectPublicKeyInfo::from_der(&old.public_key).map_err(failed("read a key"))?;
         match old.name() {
-            Some(name) => self.certify(&name, &key, lifetime(origin), origin),
+            Some(name) => self.certify(&name, &key, lifetime(origin), origin, &old.replaces()),
             None => self.certify_api(old.hosts(), &key),
         }
     }
@@ -305,7 +318,8 @@ impl Authority {
         hosts: &[String],
         folder: &Path,
     ) -> Result<Identity, AuthorityError> {
-        let identity = self.issue(role, process)?;
+        let name = self.name(role, process)?;
+        let identity = self.issue_in_place_of(&name, LIFETIME, &replaced_in(folder, &name))?;
         self.check_replaceable(role, folder)?;
         match (hosts, self.api_hosts_in(folder)) {
             ([], None) => {}
@@ -343,6 +357,7 @@ impl Authority {
         key: &impl PublicKeyData,
         lifetime: Duration,
         origin: CertificateOrigin,
+        replaced: &[CertificateId],
     ) -> Result<String, AuthorityError> {
         let mut params = CertificateParams::default();
         params.distinguished_name = rcgen::DistinguishedName::new();
@@ -357,6 +372,11 @@ impl Authority {
             SanType::URI(text(&name.to_string())?),
             SanType::URI(text(&origin_uri(origin))?),
         ];
+        for id in replaced {
+            let uri = format!("{REPLACES}{id}").try_into();
+            let uri = uri.map_err(failed("name an earlier certificate"))?;
+            params.subject_alt_names.push(SanType::URI(uri));
+        }
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         if name.role == Role::Coordinator {
             params
@@ -402,6 +422,18 @@ fn lifetime(origin: CertificateOrigin) -> Duration {
         CertificateOrigin::Token(_) => 365 * DAY,
         CertificateOrigin::Operator | CertificateOrigin::Unstated => LIFETIME,
     }
+}
+
+/// The ids that a new certificate in a folder replaces. Expired ones count too, because a copy may have been renewed.
+/// A certificate of another name does not: the folder may have begun as a copy of another process's.
+fn replaced_in(folder: &Path, name: &Name) -> Vec<CertificateId> {
+    let [_, file, _] = Identity::files(folder);
+    let old = read_certificates(&file).unwrap_or_default();
+    let old = old.first().filter(|old| old.name().as_ref() == Some(name));
+    let ids = old
+        .into_iter()
+        .flat_map(|old| [vec![old.id()], old.replaces()]);
+    ids.flatten().take(REPLACED_MAX).collect()
 }
 
 pub(super) fn random<const BYTES: usize>() -> Result<[u8; BYTES], AuthorityError> {

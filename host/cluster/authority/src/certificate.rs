@@ -15,6 +15,9 @@ use crate::Name;
 /// How the alternative name begins that says how a process got its certificate. Earlier releases ignore it.
 const ORIGIN: &str = "aureole-origin:";
 
+/// How an alternative name begins that has the id of an earlier certificate of the same process.
+pub(crate) const REPLACES: &str = "aureole-replaces:";
+
 /// The origin of a certificate that was made with the authority's key, in place of a token's id.
 const OPERATOR: &str = "operator";
 
@@ -119,6 +122,16 @@ impl Certificate {
                 .parse()
                 .map_or(CertificateOrigin::Operator, CertificateOrigin::Token),
         }
+    }
+
+    /// The certificates that it has replaced in its folder, newest first. Its revocation covers them.
+    #[must_use]
+    pub fn replaces(&self) -> Vec<CertificateId> {
+        let ids = self
+            .uris
+            .iter()
+            .filter_map(|uri| uri.strip_prefix(REPLACES));
+        ids.filter_map(|id| id.parse().ok()).collect()
     }
 
     /// The host names and IP addresses that it is valid for.

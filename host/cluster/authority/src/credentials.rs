@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use aureole_ledger::{CertificateFacts, RevocationList, Revoked};
+use aureole_ledger::{CertificateFacts, CertificateId, Denylist, Digest, Revoked};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -26,8 +26,13 @@ const COMPLAINTS_MAX: usize = 64;
 pub struct Credentials {
     /// The identity in use, after the number of identities before it.
     identity: watch::Sender<(u64, Arc<Identity>)>,
-    /// Empty in a process without a coordinator.
-    revocations: watch::Sender<RevocationList>,
+    /// What this process refuses: its own ledger's list, and the lists of the other coordinators.
+    denylist: watch::Sender<Denylist>,
+    /// The list of this process's ledger alone, with the digest of its encoding. A coordinator passes on only this,
+    /// so that a revoked one cannot spread a false list through a member that is behind.
+    ledgers: watch::Sender<(Denylist, Digest)>,
+    /// Whether calls wait, because the process has not asked the coordinators for their lists yet.
+    holds_calls: watch::Sender<bool>,
     sightings: Sightings,
     complaints: Mutex<BTreeMap<String, Instant>>,
 }
@@ -50,20 +55,29 @@ impl Peer {
     pub(crate) fn new(certificate: Certificate, authorities: &[Certificate]) -> Option<Self> {
         let name = certificate.name()?;
         let signer = authorities.iter().find(|it| certificate.is_signed_by(it))?;
-        let millis = |seconds: u64| seconds.saturating_mul(1_000);
-        let facts = CertificateFacts {
-            id: certificate.id(),
-            name: name.to_string(),
-            origin: certificate.origin(),
-            signed_at: millis(certificate.valid_from + BACKDATED_SECONDS),
-            expires_at: millis(certificate.expires_at()),
-            authority: signer.id(),
-        };
+        let facts = facts_of(&certificate, &name, signer.id());
         Some(Self {
             name,
             certificate,
             facts,
         })
+    }
+}
+
+/// What the ledger records about a process's certificate.
+pub(crate) fn facts_of(
+    certificate: &Certificate,
+    name: &Name,
+    authority: CertificateId,
+) -> CertificateFacts {
+    let millis = |seconds: u64| seconds.saturating_mul(1_000);
+    CertificateFacts {
+        id: certificate.id(),
+        name: name.to_string(),
+        origin: certificate.origin(),
+        signed_at: millis(certificate.valid_from + BACKDATED_SECONDS),
+        expires_at: millis(certificate.expires_at()),
+        authority,
     }
 }
 
@@ -73,7 +87,12 @@ impl Credentials {
     pub(crate) fn new(identity: Identity) -> Self {
         Self {
             identity: watch::Sender::new((0, Arc::new(identity))),
-            revocations: watch::Sender::default(),
+            denylist: watch::Sender::default(),
+            ledgers: watch::Sender::new((
+                Denylist::default(),
+                Digest::of(&Denylist::default().encode()),
+            )),
+            holds_calls: watch::Sender::new(false),
             sightings: Sightings::default(),
             complaints: Mutex::default(),
         }
@@ -102,11 +121,49 @@ impl Credentials {
         })
     }
 
-    /// Takes a copy of the ledger's revocations. With it, Raft's calls need not wait for the ledger's lock.
-    pub fn follow(&self, revocations: &RevocationList) {
-        if *self.revocations.borrow() != *revocations {
-            self.revocations.send_replace(revocations.clone());
-        }
+    /// Takes a copy of this process's ledger's list. With it, Raft's calls need not wait for the ledger's lock.
+    pub fn follow(&self, list: &Denylist) {
+        self.learn(list);
+        self.ledgers.send_if_modified(|(own, digest)| {
+            let is_news = own.merge(list);
+            if is_news {
+                *digest = Digest::of(&own.encode());
+            }
+            is_news
+        });
+    }
+
+    /// Refuses what another coordinator's list denies too.
+    pub fn learn(&self, list: &Denylist) {
+        self.denylist.send_if_modified(|own| own.merge(list));
+    }
+
+    /// All that this process refuses.
+    #[must_use]
+    pub fn denylist(&self) -> watch::Receiver<Denylist> {
+        self.denylist.subscribe()
+    }
+
+    /// Waits until the list of this process's ledger has another digest, and returns it encoded.
+    pub async fn ledgers_list_after(&self, known: &[u8]) -> Option<Vec<u8>> {
+        let mut ledgers = self.ledgers.subscribe();
+        let changed = ledgers.wait_for(|(_, digest)| digest.as_bytes().as_slice() != known);
+        Some(changed.await.ok()?.0.encode())
+    }
+
+    /// Holds back every new connection except those that ask for the lists, or lets them go on.
+    pub fn hold_calls(&self, holds: bool) {
+        self.holds_calls.send_replace(holds);
+    }
+
+    pub(crate) async fn calls_released(&self) {
+        // The sender lives as long as `self`.
+        let _released = self
+            .holds_calls
+            .subscribe()
+            .wait_for(|it| !it)
+            .await
+            .is_ok();
     }
 
     /// The certificates that this process has seen on its connections.
@@ -118,9 +175,22 @@ impl Credentials {
     /// Says why a certificate is no longer accepted, if it is not.
     #[must_use]
     pub fn refusal(&self, certificate: &CertificateFacts) -> Option<String> {
+        let CertificateFacts { id, name, .. } = certificate;
+        self.final_refusal(certificate).or_else(|| {
+            self.denylist.borrow().is_removed(*id).then(|| {
+                format!(
+                    "the certificate {id} of {name} belongs to a coordinator that was removed from the group; to \
+                     bring it back, empty its folder, start it to join, and run `aureole cluster add`"
+                )
+            })
+        })
+    }
+
+    /// As [`Self::refusal`], but accepts a removed member, which may be added again.
+    pub(crate) fn final_refusal(&self, certificate: &CertificateFacts) -> Option<String> {
         let identity = self.identity();
         let mut trusted = identity.authorities().iter();
-        let reason = match self.revocations.borrow().covering(certificate) {
+        let reason = match self.denylist.borrow().revocations().covering(certificate) {
             Some(Revoked::Certificate(_)) => "is revoked".to_owned(),
             Some(Revoked::Token(token)) => format!("is revoked with its join token {token}"),
             None if !trusted.any(|it| it.id() == certificate.authority) => {

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use aureole_coordinator::Requester;
+use aureole_ledger::Revoked;
+use tonic::codegen::http;
 use tonic::service::Interceptor;
 use tonic::{Request, Status};
 
@@ -17,9 +19,21 @@ pub struct Guard {
     allowed: &'static [Role],
 }
 
+/// Marks a call of Raft's `Hello`, which changes nothing. Its answer tells a removed member that it must stop.
+#[derive(Clone, Copy, Debug)]
+struct Greeting;
+
 // === impl Guard ===
 
 impl Guard {
+    /// Marks the one call that a removed member may still make. A guard cannot see a call's path.
+    pub fn mark_greeting<B>(mut request: http::Request<B>) -> http::Request<B> {
+        if request.uri().path() == "/aureole.internal.v1.Raft/Hello" {
+            request.extensions_mut().insert(Greeting);
+        }
+        request
+    }
+
     pub(crate) const fn new(
         credentials: Option<Arc<Credentials>>,
         allowed: &'static [Role],
@@ -44,10 +58,22 @@ impl Guard {
             peer.map(|peer| &peer.name),
             &credentials.identity().name().cluster,
         )?;
-        match peer.and_then(|peer| credentials.refusal(&peer.facts)) {
+        let is_greeting = request.extensions().get::<Greeting>().is_some();
+        let refusal = peer.and_then(|peer| match is_greeting {
+            true => credentials.final_refusal(&peer.facts),
+            false => credentials.refusal(&peer.facts),
+        });
+        match refusal {
             Some(refusal) => Err(Status::unauthenticated(refusal)),
             None => Ok(peer.cloned()),
         }
+    }
+
+    /// Says whether this process knows that a certificate or a token is revoked.
+    #[must_use]
+    pub fn has_revoked(&self, what: Revoked) -> bool {
+        let mut lists = self.credentials.iter().map(|it| it.denylist());
+        lists.any(|list| list.borrow().revocations().contains(what))
     }
 
     /// Checks the caller's cluster and role.

@@ -35,9 +35,20 @@ const LINGER: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug)]
 pub(crate) enum ClientTls {
     /// A process of the cluster.
-    Member(Arc<Credentials>),
+    Member(Arc<Credentials>, Purpose),
     /// A process that has only the authorities of a join token.
     Joining(Vec<Certificate>),
+}
+
+/// What a process wants from the coordinator that it dials.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// Any call. It waits until the process knows which coordinators to refuse.
+    Work,
+    /// The list of certificates to refuse.
+    Denylist,
+    /// One greeting of a coordinator that an operator adds, and that may have been removed before.
+    Newcomer,
 }
 
 /// A failed handshake, in words that say what to do. Callers log only the outermost error.
@@ -79,8 +90,8 @@ pub(crate) async fn connect(
     stream: TcpStream,
 ) -> Result<Link<TcpStream>, BoxError> {
     let address = stream.peer_addr().ok().map(|address| address.ip());
-    let credentials = match tls {
-        ClientTls::Member(credentials) => credentials,
+    let (credentials, purpose) = match tls {
+        ClientTls::Member(credentials, purpose) => (credentials, purpose),
         ClientTls::Joining(authorities) => {
             let stream = open(client(&authorities, None)?, stream).await?;
             return Ok(Link::unwatched(stream.into()));
@@ -98,15 +109,21 @@ pub(crate) async fn connect(
     // TLS 1.3 would report our own certificate's end only after the first call has begun. The handshake was still
     // made, so that the other side's log has the cause too.
     let has_expired = now() >= identity.certificate().expires_at();
-    let refusal = credentials.refusal(if has_expired {
-        identity.facts()
-    } else {
-        &peer.facts
-    });
+    if purpose == Purpose::Work && !has_expired {
+        credentials.calls_released().await;
+    }
+    let refusal = match purpose {
+        _ if has_expired => credentials.refusal(identity.facts()),
+        Purpose::Newcomer => credentials.final_refusal(&peer.facts),
+        Purpose::Work | Purpose::Denylist => credentials.refusal(&peer.facts),
+    };
     if let Some(refusal) = refusal {
         credentials.complain(address, &refusal);
         let _closed = stream.shutdown().await;
         return Err(refusal.into());
+    }
+    if purpose == Purpose::Newcomer {
+        return Ok(Link::unwatched(stream.into()));
     }
     let peer = Some(peer);
     Ok(Link::watched(

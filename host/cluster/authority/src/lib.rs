@@ -5,7 +5,7 @@
 //! fixed server name, which appears in no other role's certificate. The caller's role decides what
 //! it may call. A worker or gateway can get its certificate with a [`Token`].
 //!
-//! The columns name the services. `Certificates` has the callers of `Members`.
+//! The columns name the services. `Certificates` has the callers of `Members`, and every role may call `Denylists`.
 //!
 //! ```text
 //!              Raft, Replicas   Members, Upkeep   Blobs, Workers   Desk   Enrol
@@ -46,6 +46,7 @@ pub use credentials::{Credentials, Peer};
 pub use explain::explain;
 pub use files::FileError;
 pub use guard::Guard;
+pub use handshake::Purpose;
 pub use identity::{Identity, IdentityError};
 pub use link::{Caller, Link};
 pub use pem::{PemError, read_certificates};

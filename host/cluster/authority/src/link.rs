@@ -55,7 +55,7 @@ impl<S> Link<S> {
         Self::new(Either::Left(stream))
     }
 
-    /// For the one call of a process that joins with a token.
+    /// For one call: of a process that joins with a token, or to a coordinator that is being added.
     pub(crate) fn unwatched(stream: TlsStream<S>) -> Self {
         Self::new(Either::Right(Box::new(stream)))
     }
@@ -79,7 +79,7 @@ impl<S> Link<S> {
         let is_client = matches!(stream, TlsStream::Client(_));
         let mut link = Self::unwatched(stream);
         if let Some(peer) = caller.peer.clone() {
-            let open = credentials.sightings().note(&peer.facts, caller.address);
+            let open = credentials.sightings().note(&peer, caller.address);
             let (credentials, address) = (Arc::clone(&credentials), caller.address);
             let end = async move {
                 let _open = open;

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use aureole_ledger::{CertificateFacts, CertificateId, Millis};
 
-use crate::now;
+use crate::{Peer, now};
 
 /// Twice the connections that a coordinator accepts. Above it, certificates without a connection are forgotten.
 const SIGHTINGS_MAX: usize = 8_192;
@@ -23,6 +23,8 @@ pub struct Sightings(Mutex<BTreeMap<(CertificateId, Millis), Sighting>>);
 pub struct Sighting {
     /// The certificate.
     pub facts: CertificateFacts,
+    /// The certificates that it has replaced.
+    pub replaces: Vec<CertificateId>,
     /// Where it came from.
     pub addresses: BTreeSet<IpAddr>,
     /// Each open connection holds this.
@@ -43,8 +45,8 @@ impl Sighting {
 
 impl Sightings {
     /// Notes a new connection, which counts as open until the result is dropped.
-    pub(crate) fn note(&self, facts: &CertificateFacts, address: Option<IpAddr>) -> Arc<()> {
-        let mut all = self.lock();
+    pub(crate) fn note(&self, peer: &Peer, address: Option<IpAddr>) -> Arc<()> {
+        let (mut all, facts) = (self.lock(), &peer.facts);
         if all.len() >= SIGHTINGS_MAX {
             all.retain(|_, it| it.is_connected());
         }
@@ -52,6 +54,7 @@ impl Sightings {
             .entry((facts.id, facts.expires_at))
             .or_insert_with(|| Sighting {
                 facts: facts.clone(),
+                replaces: peer.certificate.replaces(),
                 addresses: BTreeSet::new(),
                 connections: std::sync::Weak::new(),
             });

@@ -6,9 +6,10 @@
 
 use std::path::{Path, PathBuf};
 
-use aureole_ledger::CertificateId;
+use aureole_ledger::{CertificateId, Denylist};
 
 use crate::authority::KEY;
+use crate::credentials::facts_of;
 use crate::identity::{AUTHORITY, CERTIFICATE};
 use crate::{
     Authority, AuthorityError, Certificate, FileError, Name, read_certificates, write_private,
@@ -26,6 +27,7 @@ pub(crate) const END: &str = "-----END CERTIFICATE-----";
 pub struct Succession {
     folder: PathBuf,
     authority: Authority,
+    denylist: Denylist,
 }
 
 /// A process's folder of certificates.
@@ -38,14 +40,16 @@ struct Holder {
 // === impl Succession ===
 
 impl Succession {
-    /// Reads the authority in a folder.
+    /// Reads the authority in a folder. No step touches a folder whose certificate the list denies: it would get a
+    /// new certificate, or even the new authority's key.
     ///
     /// # Errors
     /// As [`Authority::load`].
-    pub fn open(folder: &Path) -> Result<Self, AuthorityError> {
+    pub fn open(folder: &Path, denylist: Denylist) -> Result<Self, AuthorityError> {
         Ok(Self {
             folder: folder.to_owned(),
             authority: Authority::load(folder)?,
+            denylist,
         })
     }
 
@@ -53,6 +57,21 @@ impl Succession {
     #[must_use]
     pub fn authority(&self) -> CertificateId {
         self.authority.certificate().id()
+    }
+
+    /// The folders of revoked and removed processes.
+    ///
+    /// # Errors
+    /// [`AuthorityError::File`].
+    pub fn left_out(&self) -> Result<Vec<PathBuf>, AuthorityError> {
+        let denied = self.holders()?.into_iter().filter(|it| self.denies(it));
+        Ok(denied.map(|it| it.folder).collect())
+    }
+
+    fn denies(&self, holder: &Holder) -> bool {
+        // The list does not ask which authority signed, and that one may have been dropped long ago.
+        let facts = facts_of(&holder.certificate, &holder.name, self.authority());
+        self.denylist.denies(&facts)
     }
 
     /// Makes a new authority, unless one is waiting to replace the old. Returns the folders, which now trust both.
@@ -133,7 +152,8 @@ impl Succession {
 
     /// Writes the trusted authorities into each folder, and the key into those of coordinators that sign.
     fn spread(&self) -> Result<Vec<PathBuf>, AuthorityError> {
-        let folders = Vec::from_iter(self.holders()?.into_iter().map(|it| it.folder));
+        let holders = self.holders()?.into_iter().filter(|it| !self.denies(it));
+        let folders = Vec::from_iter(holders.map(|it| it.folder));
         for folder in &folders {
             write_public(
                 &folder.join(AUTHORITY),
@@ -149,7 +169,9 @@ impl Succession {
 
     fn outdated(&self) -> Result<Vec<Holder>, FileError> {
         let mut holders = self.holders()?;
-        holders.retain(|it| !it.certificate.is_signed_by(self.authority.certificate()));
+        holders.retain(|it| {
+            !self.denies(it) && !it.certificate.is_signed_by(self.authority.certificate())
+        });
         Ok(holders)
     }
 
@@ -205,7 +227,8 @@ mod tests {
                 .authorities()
                 .len()
         };
-        let mut succession = Succession::open(folder.path()).unwrap();
+        let mut succession =
+            Succession::open(folder.path(), aureole_ledger::Denylist::default()).unwrap();
         assert!(matches!(
             succession.renew_all(),
             Err(AuthorityError::NoSuccessor)

@@ -6,14 +6,15 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_coordinator::{Dial, DialError};
+use aureole_coordinator::{Dial, DialError, MemberTls};
 use aureole_gateway::limits;
+use aureole_ledger::{CertificateId, Denylist};
 use futures::{Stream, StreamExt as _};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tonic::transport::server::{Connected, TcpConnectInfo};
 use tonic::transport::{Channel, Server};
 
-use super::handshake::{self, ClientTls};
+use super::handshake::{self, ClientTls, Purpose};
 use super::{
     Certificate, Credentials, Endpoint, Guard, Identity, Link, Role, Token, lazy_channel, resolve,
 };
@@ -48,6 +49,8 @@ pub enum Transport {
     Bulk(Box<Self>),
     /// One of the others, with this interval and timeout of pings.
     Pinged(Box<Self>, Duration, Duration),
+    /// One of the others, for connections with this purpose.
+    For(Box<Self>, Purpose),
 }
 
 /// Why a connection cannot be set up.
@@ -102,9 +105,10 @@ impl Transport {
         match self {
             Self::Plain => None,
             Self::Tls(credentials) => Some(credentials),
-            Self::Confined(inner, _) | Self::Bulk(inner) | Self::Pinged(inner, ..) => {
-                inner.credentials()
-            }
+            Self::Confined(inner, _)
+            | Self::Bulk(inner)
+            | Self::Pinged(inner, ..)
+            | Self::For(inner, _) => inner.credentials(),
         }
     }
 
@@ -165,6 +169,13 @@ impl Transport {
             Self::Pinged(inner, interval, timeout) => {
                 Ok(inner.endpoint(address)?.keep_alive(*interval, *timeout))
             }
+            Self::For(inner, purpose) => {
+                let mut endpoint = inner.endpoint(address)?;
+                if let Some(ClientTls::Member(_, its)) = &mut endpoint.tls {
+                    *its = *purpose;
+                }
+                Ok(endpoint)
+            }
             Self::Plain => {
                 let loopback = is_loopback(address).ok_or_else(|| bad(address))?;
                 if !loopback {
@@ -173,10 +184,20 @@ impl Transport {
                 }
                 endpoint(address, None)
             }
-            Self::Tls(credentials) => {
-                endpoint(address, Some(ClientTls::Member(Arc::clone(credentials))))
-            }
+            Self::Tls(credentials) => endpoint(
+                address,
+                Some(ClientTls::Member(Arc::clone(credentials), Purpose::Work)),
+            ),
         }
+    }
+
+    /// What a coordinator needs of this transport, if it has TLS.
+    #[must_use]
+    pub fn member_tls(&self) -> Option<Arc<dyn MemberTls>> {
+        Some(Arc::new(OfMember {
+            credentials: Arc::clone(self.credentials()?),
+            newcomers: Self::For(Box::new(self.clone()), Purpose::Newcomer),
+        }))
     }
 
     /// A guard that restricts a service to the given roles.
@@ -204,6 +225,26 @@ impl Dial for Transport {
         if let Ok(endpoint) = self.endpoint(address) {
             resolve(&endpoint).await;
         }
+    }
+}
+
+#[derive(Debug)]
+struct OfMember {
+    credentials: Arc<Credentials>,
+    newcomers: Transport,
+}
+
+impl MemberTls for OfMember {
+    fn certificate(&self) -> CertificateId {
+        self.credentials.identity().facts().id
+    }
+
+    fn follow(&self, denylist: &Denylist) {
+        self.credentials.follow(denylist);
+    }
+
+    fn dial_newcomer(&self) -> Arc<dyn Dial> {
+        Arc::new(self.newcomers.clone())
     }
 }
 

@@ -10,6 +10,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use aureole_ledger::{Ceiling, Millis, Reading, TenantId};
 use aureole_telemetry::LeaderMeters;
 
+use crate::members::MemberTls;
 use crate::speed::Speeds;
 use crate::timeouts::Timeouts;
 
@@ -30,6 +31,8 @@ pub struct Config {
     pub stays_alone: Option<String>,
     /// Digests of the settings that a new member must share with the leader, by name. Default: none.
     pub settings: BTreeMap<String, String>,
+    /// The process's TLS. Default none: members then have no certificates.
+    pub tls: Option<Arc<dyn MemberTls>>,
     /// Folder of the log and the snapshot. It must not be shared with another coordinator.
     pub dir: PathBuf,
     /// Folder of the tiles of the log of proofs. Default `receipts` in `dir`.
@@ -109,6 +112,7 @@ impl Config {
             founding: Founding::Alone,
             stays_alone: None,
             settings: BTreeMap::new(),
+            tls: None,
             receipts_dir: dir.join("receipts"),
             dir,
             heartbeat: Timeouts::DEFAULT.heartbeat,

@@ -31,6 +31,7 @@ use crate::clock::LedgerClock;
 use crate::fitness::MemberHealth;
 use crate::identity::Identity;
 use crate::machine::Facts;
+use crate::members::MemberTls;
 use crate::network::Network;
 use crate::network::message::HandOver;
 use crate::proposer::ProposeError;
@@ -48,6 +49,7 @@ pub(crate) struct Group {
     pub(crate) stays_alone: Option<String>,
     /// Digests of the settings that a new member must share, by name.
     pub(crate) settings: BTreeMap<String, String>,
+    pub(crate) tls: Option<Arc<dyn MemberTls>>,
     pub(crate) raft: Raft,
     pub(crate) timeouts: Timeouts,
     pub(crate) facts: Arc<Facts>,

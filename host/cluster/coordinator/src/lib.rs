@@ -59,7 +59,7 @@ pub use events::Event;
 pub use group::{CoordinatorStopped, Leader, LeaderWatch, MayBeStale};
 pub use hub::WorkerStatus;
 pub use log::LogError;
-pub use members::{ClusterStatus, MemberError, MemberStatus, MembersService, Requester};
+pub use members::{ClusterStatus, MemberError, MemberStatus, MemberTls, MembersService, Requester};
 pub use network::RaftService;
 pub use outcomes::{Trouble, Work};
 pub use proposer::ProposeError;

@@ -35,7 +35,7 @@ use std::sync::{Arc, Mutex, Weak, mpsc};
 use std::time::{Duration, Instant};
 
 use openraft::storage::{LogFlushed, RaftLogStorage};
-use openraft::{LogState, OptionalSend, RaftLogReader, StorageIOError};
+use openraft::{EntryPayload, LogState, OptionalSend, RaftLogReader, StorageIOError};
 use tokio::sync::oneshot;
 
 use self::change::Change;
@@ -49,6 +49,7 @@ use self::journal::NewJournal;
 use self::memory::{EntrySource, Memory};
 use self::reader::Reader;
 use self::writer::{Contents, Job, Shared, Writer, locked};
+use crate::batch::Batch;
 use crate::identity::Identity;
 use crate::limits::FOLDER_PATIENCE;
 use crate::raft::{Entry, LogId, StorageError, Types, Vote};
@@ -146,6 +147,16 @@ impl LogStore {
     /// Returns the last purged entry.
     pub(crate) fn purged(&self) -> Option<LogId> {
         locked(&self.shared).memory.purged
+    }
+
+    /// Returns the commands of the entries after this one, committed or not.
+    pub(crate) fn batches_after(&self, index: Option<u64>) -> Result<Vec<Batch>, LogError> {
+        let entries = self.range(index.map_or(0, |index| index + 1)..)?;
+        let batches = entries.into_iter().filter_map(|entry| match entry.payload {
+            EntryPayload::Normal(batch) => Some(batch),
+            EntryPayload::Blank | EntryPayload::Membership(_) => None,
+        });
+        Ok(batches.collect())
     }
 
     /// Returns the folder's identity, which must match this member. A new folder gets a new one.

@@ -83,6 +83,11 @@ impl Facts {
         look(&self.reading().membership)
     }
 
+    /// Returns the index of the last applied entry.
+    pub(crate) fn last_index(&self) -> Option<u64> {
+        self.reading().last.map(|id| id.index)
+    }
+
     /// Returns the index of the last applied entry, and the digest of the state after it.
     pub(crate) fn stamp(&self) -> (Option<u64>, Result<Digest, StateError>) {
         let applied = self.reading();

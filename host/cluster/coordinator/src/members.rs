@@ -17,6 +17,7 @@
 //! Each change is recorded as an administrative act, with the name in the caller's certificate. A
 //! member that forwards a request also sends that name.
 
+mod certificates;
 mod change;
 mod forward;
 mod level;
@@ -32,6 +33,8 @@ use std::time::Duration;
 
 use thiserror::Error;
 
+pub use self::certificates::MemberTls;
+pub(crate) use self::certificates::keep_certificates;
 pub(crate) use self::forward::{Origin, Verb};
 pub(crate) use self::level::keep_level;
 pub use self::requester::Requester;

@@ -24,6 +24,7 @@ use std::time::Duration;
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::raft_client::RaftClient;
 use aureole_channels::{Channel, Channels};
+use aureole_ledger::CertificateId;
 use openraft::error::{
     Fatal, NetworkError, PayloadTooLarge, RPCError, RaftError, RemoteError, ReplicationClosed,
     StreamingError, Timeout, Unreachable,
@@ -60,6 +61,9 @@ const SPEED_HEADER: &str = "aureole-speed-bin";
 
 /// The header of that answer that has the member's standing. Releases up to 0.1.3 do not send it.
 const STANDING_HEADER: &str = "aureole-standing-bin";
+
+/// The header of that answer that has the id of the member's certificate. Releases up to 0.1.4 do not send it.
+const CERTIFICATE_HEADER: &str = "aureole-certificate-bin";
 
 /// A member's answer to the question whether it could work as the leader.
 #[derive(Debug)]
@@ -196,8 +200,18 @@ impl Network {
 
     /// Asks the process at an address for its identity.
     pub(crate) async fn hello(&self, address: &str) -> Result<v1::HelloReply, PeerError> {
+        Ok(self.hello_by(None, address).await?.0)
+    }
+
+    /// As [`Self::hello`], with the process's certificate. `dial` replaces the usual way to connect.
+    pub(crate) async fn hello_by(
+        &self,
+        dial: Option<Arc<dyn Dial>>,
+        address: &str,
+    ) -> Result<(v1::HelloReply, Option<CertificateId>), PeerError> {
         // Use a separate channel, because the address may not belong to a member yet.
-        let mut client = RaftClient::new(self.channels.separate().to(address)?);
+        let channels = dial.map_or_else(|| self.channels.separate(), Channels::new);
+        let mut client = RaftClient::new(channels.to(address)?);
         let request = v1::HelloRequest {
             cluster: self.identity.cluster.clone(),
             caller: None,
@@ -210,7 +224,8 @@ impl Network {
         let answer = tokio::time::timeout(HELLO_PATIENCE, client.hello(request)).await;
         let reply = answer.map_err(silent)?;
         let reply = reply.map_err(|status| refused(0, address, &status))?;
-        Ok(reply.into_inner())
+        let certificate = header(&reply, CERTIFICATE_HEADER);
+        Ok((reply.into_inner(), certificate))
     }
 }
 
@@ -326,6 +341,12 @@ impl Peer {
             speed: header(&answer, SPEED_HEADER),
             standing: header(&answer, STANDING_HEADER).unwrap_or_default(),
         })
+    }
+
+    /// Returns the id of the member's certificate, if the member answers and has one.
+    pub(crate) async fn certificate(&self) -> Option<CertificateId> {
+        let answer = self.greet(None, HELLO_PATIENCE).await.ok()?;
+        header(&answer, CERTIFICATE_HEADER)
     }
 
     async fn greet(

@@ -205,6 +205,13 @@ pub(crate) async fn write_nothing(raft: &Raft) -> Result<(), ProposeError> {
     decided(raft, pending).await.map(|_| ())
 }
 
+/// Writes one entry with this command, and waits until it is applied. The caller has checked the cluster's level.
+pub(crate) async fn write_one(raft: &Raft, command: Command) -> Result<(), ProposeError> {
+    let encoded = command.encode()?;
+    let pending = begin(raft, Batch::of(vec![command], &[encoded])).await?;
+    decided(raft, pending).await.map(|_| ())
+}
+
 type PendingWrite = oneshot::Receiver<ClientWriteResult<Types>>;
 
 /// Hands an entry to Raft.

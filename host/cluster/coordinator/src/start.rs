@@ -12,6 +12,7 @@ use thiserror::Error;
 use tokio::sync::{Mutex, RwLock, watch};
 
 use crate::Dial;
+use crate::batch::Batch;
 use crate::clock::LedgerClock;
 use crate::config::{Clock, Config, Founding, Simulation};
 use crate::fitness::MemberHealth;
@@ -23,7 +24,7 @@ use crate::identity::Identity;
 use crate::limits::{APPEND_ENTRIES_MAX, LOG_KEPT};
 use crate::log::{LogError, LogStore};
 use crate::machine::{Facts, Machine};
-use crate::members::keep_level;
+use crate::members::{keep_certificates, keep_level};
 use crate::network::Network;
 use crate::proposer::{ProposeError, Proposer, write_nothing};
 use crate::raft::{Member, Raft};
@@ -154,6 +155,7 @@ fn joined(
             address: config.address.clone(),
             stays_alone: config.stays_alone.clone(),
             settings: config.settings.clone(),
+            tls: config.tls.clone(),
             leader: watch_leader(&raft, misses_leader.subscribe(), stalled, network.clone()),
             timeouts,
             raft,
@@ -183,6 +185,9 @@ fn joined(
             group.raise_level(&proposer).await;
         }
         tokio::spawn(keep_level(Arc::clone(&group), proposer.clone()));
+        if config.tls.is_some() {
+            tokio::spawn(keep_certificates(Arc::clone(&group)));
+        }
         let reads = Reads::start(Arc::clone(&group));
         Ok((group, facts, proposer, reads))
     })
@@ -193,13 +198,19 @@ async fn open(
     config: &Config,
 ) -> Result<(LogStore, Machine, SnapshotFile, Arc<Identity>), StartError> {
     let (dir, cluster, member) = (config.dir.clone(), config.cluster.clone(), config.node_id);
-    let receipts = config.receipts_dir.clone();
+    let (receipts, tls) = (config.receipts_dir.clone(), config.tls.clone());
     let opened = apart(move || -> Result<_, StartError> {
         let log = LogStore::open(&dir)?;
         let identity = log.identity(&dir, &cluster, member)?;
         let tiles = Arc::new(TileLog::open(receipts)?);
         let snapshots = SnapshotFile::open(&dir)?;
         let machine = Machine::open(snapshots.clone(), tiles, log.purged())?;
+        if let Some(tls) = tls {
+            // The log is applied only when there is a leader, and a revoked member must not help to elect one.
+            let batches = log.batches_after(machine.facts.last_index())?;
+            let commands = batches.iter().flat_map(Batch::commands);
+            tls.follow(&machine.facts.read(|state| state.denylist_after(commands)));
+        }
         Ok((log, machine, snapshots, Arc::new(identity)))
     });
     opened.await.map_err(|error| failed(&error))?

@@ -10,7 +10,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 const WANTED: u64 = if cfg!(target_os = "macos") {
     10_240
 } else {
-    26_000
+    34_400
 };
 
 /// A port that gets this many connections causes no warning: only a large fleet needs more.
@@ -19,10 +19,10 @@ const ORDINARY: u32 = 2_500;
 /// A port may use the limit of open files divided by this.
 const PORT_PART: u64 = 4;
 
-/// Most concurrent connections on the internal port: three for each of up to 2,048 workers (tasks,
-/// heartbeats and blobs), and a few hundred for gateways, members and operators. One address gets at
+/// Most concurrent connections on the internal port: four for each of up to 2,048 workers (tasks,
+/// heartbeats, blobs and the denylist), and a few hundred for gateways, members and operators. One address gets at
 /// most half, which is enough for a thousand workers behind it.
-pub(crate) const INTERNAL_MAX: u32 = 6_500;
+pub(crate) const INTERNAL_MAX: u32 = 8_600;
 
 /// Raises the soft limit of open files to what a node needs. Shells and service managers usually
 /// set it to 1,024, with a much higher hard limit.

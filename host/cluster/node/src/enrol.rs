@@ -128,10 +128,7 @@ impl enrol_server::Enrol for EnrolService {
         let role = authority.accept(&token).map_err(refused)?;
         // A member that is behind may still sign. The certificate names its token, so it is refused later.
         let revoked = Revoked::Token(token.id());
-        if signer
-            .coordinator
-            .read(|state| state.revocation_list().contains(revoked))
-        {
+        if signer.guard.has_revoked(revoked) {
             tracing::warn!(token = %token.id(), "refused a revoked join token");
             return Err(Status::unauthenticated(
                 "the token is revoked; make a new one with `aureole cluster token new`",

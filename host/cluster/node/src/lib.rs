@@ -12,6 +12,7 @@
 mod archivist;
 mod certificates;
 mod config;
+mod denylist;
 mod descriptors;
 mod enrol;
 mod first_key;

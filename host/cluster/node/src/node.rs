@@ -207,6 +207,8 @@ impl Node {
             }
             false => None,
         };
+        let coordinator = member.as_ref().map(|it| it.coordinator().clone());
+        crate::denylist::start(&config, &transport, coordinator.clone(), &stop);
         let worker = match config.is(NodeRole::Worker) {
             true => {
                 let counted = meters.worker();
@@ -231,7 +233,6 @@ impl Node {
             ),
             None => None,
         };
-        let coordinator = member.as_ref().map(|it| it.coordinator().clone());
         let renewal = Renewal::new(&config, Arc::clone(&certificates), &transport, coordinator);
         tokio::spawn(stop.clone().run_until_cancelled_owned(renewal.run()));
         sources.member = member.as_ref().map(Member::source);

@@ -4,6 +4,7 @@
 //! hung coordinator accepts connections but never replies, and a new one belongs to no group yet.
 
 mod certificates;
+mod denylist;
 
 use std::error::Error;
 use std::time::{Duration, Instant};

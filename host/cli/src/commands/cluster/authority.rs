@@ -1,8 +1,8 @@
 //! `aureole cluster authority`: the three steps that replace a cluster's authority.
 
-use std::path::Path;
-
 use anyhow::ensure;
+use aureole_ledger::Denylist;
+use aureole_node::Operator;
 use aureole_node::tls::Succession;
 use serde_json::json;
 
@@ -11,26 +11,35 @@ use crate::commands::Context;
 use crate::print;
 
 pub(super) async fn run(context: &Context, step: AuthorityStep) -> anyhow::Result<()> {
-    let (AuthorityStep::New { dir }
-    | AuthorityStep::Renew { dir }
-    | AuthorityStep::Drop { dir, .. }) = &step;
-    let mut succession = Succession::open(dir)?;
+    let (AuthorityStep::New(given) | AuthorityStep::Renew(given) | AuthorityStep::Drop(given)) =
+        &step;
+    let admin = given.admin.clone().unwrap_or(given.dir.join("admin"));
+    let (operator, denylist) = match given.coordinator.clone().filter(|_| !given.force) {
+        Some(coordinator) => {
+            let admin = Some(admin);
+            let access = CoordinatorAccess::Address { coordinator, admin };
+            (
+                Some(informed(&access).await?),
+                super::denylist(&access).await,
+            )
+        }
+        None => (None, Operator::kept_denylist(&admin)),
+    };
+    let mut succession = Succession::open(&given.dir, denylist)?;
     let (folders, next) = match &step {
-        AuthorityStep::New { .. } => (
+        AuthorityStep::New(_) => (
             succession.trust_both()?,
             "give admin/ca.pem to the API's clients and admin/browser-ca.pem to browsers, and replace the workers \
              that joined by a token with ones that have a new token; then run `aureole cluster authority renew`",
         ),
-        AuthorityStep::Renew { .. } => (
+        AuthorityStep::Renew(_) => (
             succession.renew_all()?,
             "then run `aureole cluster authority drop`",
         ),
-        AuthorityStep::Drop {
-            coordinator, force, ..
-        } => {
+        AuthorityStep::Drop(_) => {
             succession.check_renewed()?;
-            if let Some(coordinator) = coordinator.as_ref().filter(|_| !force) {
-                check_unused(&succession, dir, coordinator).await?;
+            if let Some(operator) = &operator {
+                check_unused(&succession, operator).await?;
             }
             (
                 succession.drop_old()?,
@@ -39,8 +48,8 @@ pub(super) async fn run(context: &Context, step: AuthorityStep) -> anyhow::Resul
             )
         }
     };
-    let authority = succession.authority();
-    let made = json!({"authority": authority, "folders": folders});
+    let (authority, left_out) = (succession.authority(), succession.left_out()?);
+    let made = json!({"authority": authority, "folders": folders, "left_out": left_out});
     print::result(context.output, &made, |_| {
         print::line(format_args!(
             "the authority is {authority}; copy each of these folders to its machine:"
@@ -48,21 +57,31 @@ pub(super) async fn run(context: &Context, step: AuthorityStep) -> anyhow::Resul
         for folder in &folders {
             print::line(format_args!("  {}", folder.display()));
         }
+        for folder in &left_out {
+            print::line(format_args!(
+                "left out, because its certificate is revoked or its coordinator was removed: {}",
+                folder.display()
+            ));
+        }
         print::line(next);
     })
 }
 
+/// Reaches a coordinator that knows which certificates are revoked.
+async fn informed(access: &CoordinatorAccess) -> anyhow::Result<Operator> {
+    let operator = super::operator(access).await?;
+    let status = operator.status(false).await?;
+    ensure!(
+        status.leader.is_some() && status.level >= Denylist::LEVEL,
+        "the coordinators cannot say which certificates are revoked: they have no leader, or one runs an earlier \
+         release. Mend that, or move the folders of revoked processes away and add --force"
+    );
+    Ok(operator)
+}
+
 /// Refuses while a running process would be shut out.
-async fn check_unused(
-    succession: &Succession,
-    dir: &Path,
-    coordinator: &str,
-) -> anyhow::Result<()> {
-    let access = CoordinatorAccess::Address {
-        coordinator: coordinator.to_owned(),
-        admin: Some(dir.join("admin")),
-    };
-    let seen = super::operator(&access).await?.certificates().await?;
+async fn check_unused(succession: &Succession, operator: &Operator) -> anyhow::Result<()> {
+    let seen = operator.certificates().await?;
     let new = succession.authority().to_string();
     let old = seen
         .certificates

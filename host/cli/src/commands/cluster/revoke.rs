@@ -98,6 +98,7 @@ fn show(report: &CertificatesReport) {
     for it in &report.certificates {
         let state = match (it.revoked, it.connected) {
             (true, _) => "revoked",
+            (false, _) if it.removed => "removed",
             (false, true) => "connected",
             (false, false) => "away",
         };
@@ -113,6 +114,7 @@ fn show(report: &CertificatesReport) {
             ("members", &members[..]),
             ("workers", &it.workers),
             ("from", &it.addresses),
+            ("replaces", &it.replaces),
             ("join token", it.token.as_slice()),
         ];
         let holders = holders.iter().filter(|(_, all)| !all.is_empty());
@@ -160,8 +162,8 @@ fn advise(report: &CertificatesReport) {
     }
     if has(Role::Coordinator) {
         print::line(
-            "give that coordinator a new certificate, or remove it. Workers and gateways still accept a revoked \
-             coordinator: if it was stolen, replace the authority too, see `aureole cluster authority --help`",
+            "give that coordinator a new certificate, or remove it. If it was stolen and had ca.key, replace the \
+             authority too, see `aureole cluster authority --help`",
         );
     }
 }

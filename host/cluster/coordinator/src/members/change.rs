@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use aureole_ledger::State;
+use aureole_ledger::{CertificateId, State};
 use openraft::error::{ClientWriteError, RaftError};
 use openraft::{ChangeMembers, Membership, RaftMetrics};
 
@@ -37,7 +37,7 @@ impl Group {
         }
         // Afterwards the state has any level that the previous leader raised.
         write_nothing(&self.raft).await.map_err(unwritten)?;
-        let member = self.ask(id, address, known.get(&id)).await?;
+        let (member, certificate) = self.ask(id, address, known.get(&id)).await?;
         let nodes = BTreeMap::from([(id, member.clone())]);
         match known.get(&id) {
             // `ask` has confirmed that the same member answers at the new address.
@@ -47,6 +47,8 @@ impl Group {
             Some(_) => {}
             None => self.change(ChangeMembers::AddNodes(nodes)).await?,
         }
+        let admitted = self.admit((id, member.incarnation), certificate);
+        admitted.await.map_err(unwritten)?;
         if !self.voters().contains(&id) {
             self.catch_up(id).await?;
         }
@@ -56,22 +58,27 @@ impl Group {
             .await
     }
 
-    /// Asks for the identity of the member at an address, and refuses a member that must not be
+    /// Asks for the identity and the certificate of the member at an address, and refuses a member that must not be
     /// added.
     async fn ask(
         &self,
         id: u64,
         address: &str,
         stands: Option<&Member>,
-    ) -> Result<Member, MemberError> {
+    ) -> Result<(Member, Option<CertificateId>), MemberError> {
+        let tls = self.tls.as_ref();
         if id == self.identity.member {
             let mut me = self.me();
             me.address = address.to_owned();
-            return Ok(me);
+            return Ok((me, tls.map(|tls| tls.certificate())));
         }
         self.network.resolve(address).await;
-        let hello = self.network.hello(address).await;
-        let hello = hello.map_err(|error| MemberError::unreachable(id, address, &error))?;
+        let hello = self
+            .network
+            .hello_by(tls.map(|tls| tls.dial_newcomer()), address)
+            .await;
+        let (hello, certificate) =
+            hello.map_err(|error| MemberError::unreachable(id, address, &error))?;
         if hello.member != id {
             return Err(MemberError::Another {
                 id,
@@ -115,10 +122,11 @@ impl Group {
                 settings: differing.into_keys().collect(),
             });
         }
-        Ok(Member {
+        let member = Member {
             address: address.to_owned(),
             incarnation: hello.incarnation,
-        })
+        };
+        Ok((member, certificate))
     }
 
     /// Waits until a learner has nearly the whole log.
@@ -145,6 +153,7 @@ impl Group {
         if !self.members().contains_key(&id) {
             return Err(MemberError::Unknown { id });
         }
+        self.note_certificates().await;
         let voters = self.voters();
         if voters.contains(&id) {
             if voters.len() == 1 {

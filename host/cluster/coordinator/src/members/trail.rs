@@ -140,8 +140,13 @@ impl AuditRecorder {
 
     /// Puts an act on the trail here, if this member leads.
     pub(super) async fn put(&self, command: Command) -> Result<(), AuditFailure> {
+        let is_removal = matches!(&command, Command::RecordAct(it) if matches!(it.act, Act::MemberRemoved { .. }));
         match self.proposer.propose(command).await {
             Ok(Outcome::Refused(refusal)) => Err(AuditFailure::Refused(refusal.to_string())),
+            Ok(_) if is_removal => {
+                self.group.dismiss_departed().await;
+                Ok(())
+            }
             Ok(_) => Ok(()),
             Err(ProposeError::Invalid(error)) => Err(AuditFailure::Refused(error.to_string())),
             Err(error @ ProposeError::Level { .. }) => {

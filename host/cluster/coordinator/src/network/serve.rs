@@ -19,7 +19,7 @@ use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::message::{HandOver, MessageError, SnapshotHeader, decode, decode_append, encode};
-use super::{Answer, NEWEST_HEADER, SPEED_HEADER, STANDING_HEADER};
+use super::{Answer, CERTIFICATE_HEADER, NEWEST_HEADER, SPEED_HEADER, STANDING_HEADER};
 use crate::fitness::UNFIT_HEADER;
 use crate::group::Group;
 use crate::limits::{
@@ -348,7 +348,9 @@ impl RaftRpc for RaftService {
             (SPEED_HEADER, encode(&self.group.fitness.speeds.report())),
             (STANDING_HEADER, encode(&self.group.own_standing())),
         ];
-        for (name, report) in reports {
+        let tls = self.group.tls.as_ref();
+        let certificate = tls.map(|tls| (CERTIFICATE_HEADER, encode(&tls.certificate())));
+        for (name, report) in reports.into_iter().chain(certificate) {
             if let Ok(report) = report {
                 let report = MetadataValue::from_bytes(&report);
                 reply.metadata_mut().insert_bin(name, report);

@@ -16,8 +16,10 @@ use aureole_api::internal::v1::{
 };
 use aureole_channels::Channels;
 use aureole_coordinator::{Coordinator, MemberStatus, Requester};
-use aureole_ledger::{Act, CertificateFacts, IdError, REVOCATION_LEVEL, Revoked, State};
-use tokio::time::{sleep, timeout};
+use aureole_ledger::{
+    Act, CertificateFacts, CertificateId, IdError, REVOCATION_LEVEL, Revoked, State,
+};
+use tokio::time::timeout;
 use tonic::{Request, Response, Status};
 
 use crate::tls::{Credentials, Name, Role, Transport, now};
@@ -25,23 +27,12 @@ use crate::tls::{Credentials, Name, Role, Transport, now};
 /// How long another member may take for its list.
 const LIST_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// How often the ledger's revocations are copied for the connections.
-const FOLLOW_EVERY: Duration = Duration::from_millis(250);
-
 /// The `Certificates` gRPC service for operators.
 #[derive(Debug)]
 pub(crate) struct CertificatesService {
     coordinator: Coordinator,
     credentials: Option<Arc<Credentials>>,
     channels: Channels,
-}
-
-/// Keeps the connections' copy of the revocations current, for as long as it is polled.
-pub(crate) async fn follow_revocations(coordinator: Coordinator, credentials: Arc<Credentials>) {
-    loop {
-        coordinator.read(|state| credentials.follow(state.revocation_list()));
-        sleep(FOLLOW_EVERY).await;
-    }
 }
 
 // === impl CertificatesService ===
@@ -73,11 +64,13 @@ impl CertificatesService {
             let own = CertificateUse {
                 members: vec![self.coordinator.id()],
                 connected: true,
+                replaces: texts(&own.certificate().replaces()),
                 ..entry(state, own.facts())
             };
             let seen = sightings.iter().map(|it| CertificateUse {
                 addresses: it.addresses.iter().map(ToString::to_string).collect(),
                 connected: it.is_connected(),
+                replaces: texts(&it.replaces),
                 ..entry(state, &it.facts)
             });
             seen.chain([own]).collect()
@@ -130,6 +123,30 @@ impl CertificatesService {
         let mut client = CertificatesClient::new(channel.ok()?);
         let list = client.list(ListCertificatesRequest { forwarded: true });
         Some(timeout(LIST_TIMEOUT, list).await.ok()?.ok()?.into_inner())
+    }
+
+    /// Adds the certificates that the targets have replaced: their copies are the same holder's.
+    fn with_replaced(
+        &self,
+        mut targets: Vec<Revoked>,
+        request: &RevokeRequest,
+        known: &[CertificateUse],
+    ) -> Result<Vec<Revoked>, Status> {
+        let mut replaced = request.replaces.clone();
+        for &target in &targets {
+            if let Revoked::Certificate(id) = target {
+                let seen = known.iter().filter(|it| covers(target, it));
+                replaced.extend(seen.flat_map(|it| it.replaces.clone()));
+                replaced.extend(self.coordinator.read(|state| texts(state.replaced_by(id))));
+            }
+        }
+        for id in replaced {
+            let earlier = Revoked::Certificate(id.parse().map_err(malformed)?);
+            if !targets.contains(&earlier) {
+                targets.push(earlier);
+            }
+        }
+        Ok(targets)
     }
 
     /// Refuses to revoke the certificates of so many voters that the rest is no majority.
@@ -198,6 +215,7 @@ impl certificates_server::Certificates for CertificatesService {
             return Err(Status::invalid_argument(why));
         }
         let targets = targets(&request, &list.certificates)?;
+        let targets = self.with_replaced(targets, &request, &list.certificates)?;
         if caller.is_some_and(|caller| targets.contains(&Revoked::Certificate(caller.id))) {
             return Err(Status::failed_precondition(
                 "this is the certificate that you are using, so you would lock yourself out. Make another with \
@@ -233,8 +251,6 @@ impl certificates_server::Certificates for CertificatesService {
 
 /// What a request revokes.
 fn targets(request: &RevokeRequest, known: &[CertificateUse]) -> Result<Vec<Revoked>, Status> {
-    let malformed =
-        |error: IdError| Status::invalid_argument(format!("the id is malformed: {error}"));
     let certificate = |id: &str| id.parse().map(Revoked::Certificate).map_err(malformed);
     match &request.target {
         Some(Target::Token(id)) => Ok(vec![Revoked::Token(id.parse().map_err(malformed)?)]),
@@ -268,6 +284,15 @@ fn targets(request: &RevokeRequest, known: &[CertificateUse]) -> Result<Vec<Revo
     }
 }
 
+#[allow(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
+fn malformed(error: IdError) -> Status {
+    Status::invalid_argument(format!("the id is malformed: {error}"))
+}
+
+fn texts(ids: &[CertificateId]) -> Vec<String> {
+    ids.iter().map(ToString::to_string).collect()
+}
+
 fn covers(what: Revoked, certificate: &CertificateUse) -> bool {
     match what {
         Revoked::Certificate(id) => certificate.id == id.to_string(),
@@ -284,6 +309,7 @@ fn entry(state: &State, certificate: &CertificateFacts) -> CertificateUse {
         token: revocations.token_of(certificate).map(|it| it.to_string()),
         expires_at: certificate.expires_at,
         revoked: revocations.covering(certificate).is_some(),
+        removed: state.is_removed(certificate.id),
         ..CertificateUse::default()
     }
 }
@@ -301,8 +327,10 @@ fn merged(entries: Vec<CertificateUse>) -> Vec<CertificateUse> {
         let entry = merged.entry(key).or_insert_with(|| more.clone());
         entry.expires_at = entry.expires_at.max(more.expires_at);
         entry.revoked |= more.revoked;
+        entry.removed |= more.removed;
         entry.connected |= more.connected;
         join(&mut entry.members, more.members);
+        join(&mut entry.replaces, more.replaces);
         join(&mut entry.workers, more.workers);
         join(&mut entry.addresses, more.addresses);
     }

@@ -26,6 +26,7 @@ use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tonic::service::interceptor::{InterceptedService, InterceptorLayer};
+use tower::util::MapRequestLayer;
 
 use self::callers::{CallerGuard, GatewayGuard};
 use super::acceptor;
@@ -34,8 +35,9 @@ use super::runtimes::{self, OnRuntime};
 use super::{StartError, bind, cores, provers_config, sandboxes_config};
 use crate::archivist::{self, Copies};
 use crate::certificates::OwnCertificates;
-use crate::certificates::service::{CertificatesService, follow_revocations};
+use crate::certificates::service::CertificatesService;
 use crate::config::{Config, Founding};
+use crate::denylist::service::DenylistService;
 use crate::descriptors;
 use crate::desk::check::Checker;
 use crate::desk::verdicts::Verifications;
@@ -50,7 +52,7 @@ use crate::post::{self, LedgerOutbox};
 use crate::relay::{DeskService, Local};
 use crate::restore::{self, Hold, HoldGuard};
 use crate::secret::Secret;
-use crate::tls::{Role, Transport};
+use crate::tls::{Guard, Role, Transport};
 use crate::upkeep::UpkeepService;
 use crate::verifier::{ChildVerifier, Repeater};
 
@@ -233,8 +235,6 @@ impl Member {
         desk.set_midnight_params(super::midnight::params_source(config));
         if let Some(credentials) = transport.credentials() {
             desk.watch_certificates(Arc::clone(credentials));
-            let following = follow_revocations(self.coordinator.clone(), Arc::clone(credentials));
-            tokio::spawn(stop.clone().run_until_cancelled_owned(following));
         }
         if let Some(restored_at) = self.hold.since() {
             desk.hold_credentials(restored_at);
@@ -337,7 +337,13 @@ impl Member {
         let copies = self.copies.clone();
         let copies = copies.map(|copies| guarded(copies.server(), members.clone()));
         let certificates = CertificatesService::server(coordinator.clone(), transport);
+        let everyone =
+            transport.guard(&[Role::Coordinator, Role::Admin, Role::Worker, Role::Gateway]);
+        let denylists = DenylistService::server(coordinator, transport, stop);
         let router = Transport::server()
+            .layer(MapRequestLayer::new(
+                Guard::mark_greeting::<tonic::body::Body>,
+            ))
             .layer(InterceptorLayer::new(Addressee(coordinator.id())))
             .layer(InterceptorLayer::new(HoldGuard::Certificates(
                 self.hold.clone(),
@@ -360,6 +366,7 @@ impl Member {
             ))
             .add_service(guarded(coordinator.members_service(), operators.clone()))
             .add_service(guarded(certificates, operators.clone()))
+            .add_optional_service(denylists.map(|service| guarded(service, everyone)))
             .add_service(guarded(upkeep, operators))
             // No role is needed: a process that joins with a token has no certificate yet.
             .add_service(guarded(
@@ -483,6 +490,7 @@ fn member_config(
     if let Some(ms) = config.cluster.heartbeat_ms {
         member.heartbeat = Duration::from_millis(ms);
     }
+    member.tls = transport.member_tls();
     member.hang_timeout = config.limits.hang_timeout();
     member.losses_max = config.worker.losses_max;
     member.ceilings.clone_from(&config.limits.tenants);

@@ -35,6 +35,10 @@ pub struct CertificateReport {
     pub expires_at: Timestamp,
     /// Whether it or its token is revoked.
     pub revoked: bool,
+    /// Whether it is refused because its coordinator was removed.
+    pub removed: bool,
+    /// The ids of the certificates that it has replaced. Its revocation covers them.
+    pub replaces: Vec<String>,
     /// Whether a connection that was made with it is open.
     pub connected: bool,
     /// The coordinators whose own certificate it is.
@@ -85,6 +89,8 @@ impl Operator {
         request.target = Some(match target {
             RevokeTarget::File(certificate) => {
                 request.unseen = true;
+                let replaces = certificate.replaces();
+                request.replaces = replaces.iter().map(ToString::to_string).collect();
                 request.name = certificate
                     .name()
                     .map(|it| it.to_string())
@@ -113,6 +119,8 @@ fn read(list: CertificateList) -> CertificatesReport {
         token: it.token,
         expires_at: Timestamp::from_millis(it.expires_at),
         revoked: it.revoked,
+        removed: it.removed,
+        replaces: it.replaces,
         connected: it.connected,
         members: it.members,
         workers: it.workers,
