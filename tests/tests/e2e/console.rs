@@ -133,6 +133,11 @@ async fn a_tasks_page_vouches_for_no_strangers_circuit_and_names_no_anonymous_ta
 }
 
 #[tokio::test]
+async fn without_tls_the_key_is_sent_only_if_the_user_says_so() -> anyhow::Result<()> {
+    truth_of_a_node("plain").await
+}
+
+#[tokio::test]
 async fn a_list_keeps_updating_or_says_that_it_is_paused() -> anyhow::Result<()> {
     truth_of_a_node("lists").await
 }
