@@ -11,6 +11,7 @@ mod https;
 mod kit;
 mod lifetime;
 mod renewal;
+mod restore;
 mod revocation;
 mod revoked_coordinator;
 mod stays_revoked;

@@ -174,6 +174,7 @@ fn certificate(
     let role = read_role(role)?;
     let authority = Authority::load(dir)?;
     let identity = authority.furnish(role, name, hosts, out)?;
+    aureole_node::private::folder(out, aureole_node::private::KEYS)?;
     if authority.update_browser_file(dir, Some(out))? && context.output == Output::Text {
         print::remark(format_args!(
             "{} has new hosts: import it into browsers, in place of an earlier one",
