@@ -359,3 +359,17 @@ async fn a_node_checks_an_input_and_a_failed_task_carries_the_report_without_val
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn a_component_whose_example_can_be_forged_is_not_published() -> anyhow::Result<()> {
+    let (node, folder) = (Node::start()?, tempfile::tempdir()?);
+    let example = r#"{"name": "good", "input": {"low": 10, "high": 5}, "expect": "proves"}"#;
+    fs::write(folder.path().join("aureole-tests.json"), example)?;
+    fs::write(folder.path().join("leaky.wasm"), fixture("leaky")?)?;
+    let line = "plugin publish leaky.wasm".split(' ');
+    let ran = cli::aureole(Some(node.url()), folder.path(), line)?;
+    let is_refused = ran.code == Some(1) && ran.stderr.contains("can be forged");
+    assert!(is_refused, "{ran:?}");
+    assert!(node.client()?.plugins().await?.plugins.is_empty());
+    Ok(())
+}

@@ -2,7 +2,7 @@
 
 mod hazards;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context as _, bail, ensure};
 use aureole_audit::Report;
@@ -32,6 +32,9 @@ use crate::{print, progress};
 pub(crate) struct Publish {
     #[command(flatten)]
     source: Source,
+    /// Folder of the crate with the examples and `audit.toml`, where PATH is a component's file
+    #[arg(long, value_name = "DIR", default_value = ".")]
+    examples: PathBuf,
     /// Key to sign with, made by `aureole plugin key new` [default: send the signature beside FILE.wasm, if any]
     #[arg(long, visible_alias = "signing-key", value_name = "FILE")]
     key: Option<PathBuf>,
@@ -109,10 +112,10 @@ async fn search(
     description: &Description,
     unsound: &[String],
 ) -> anyhow::Result<()> {
-    let folder = options.source.folder();
-    let file = AuditFile::read(folder.unwrap_or(Path::new(".")))?;
+    let folder = options.source.folder().unwrap_or(&options.examples);
+    let file = AuditFile::read(folder)?;
     let all = [
-        audit::examples_in(folder)?,
+        audit::examples_in(Some(folder))?,
         examples::of_plugin(description),
     ];
     let mut circuits = audit::by_params(all.concat(), description)?;
