@@ -50,6 +50,8 @@ const ARCHIVE_KNOWN: &str = "archive_known";
 const ARCHIVE_BUFFER: &str = "archive_buffer";
 /// No plugin is stopped for want of a trusted signer. Reported only when it fails.
 const SIGNERS: &str = "signers";
+/// No restore holds the older credentials. Reported only when it fails.
+const RESTORE: &str = "restore";
 /// The shared cache answers.
 const CACHE: &str = "cache";
 
@@ -172,6 +174,7 @@ impl Handle<GetChecks, Gateway> for Desk {
         checks.extend(members(&self.coordinator.standing().members));
         checks.push(workers(self));
         checks.extend(signers(self));
+        checks.extend(restore(self));
         checks.extend(archive(self).await);
         let of_peers = self
             .credentials
@@ -240,7 +243,15 @@ pub async fn of_follower(history: &History, coordinator: &Coordinator) -> Option
     Some(check(ARCHIVE, false, told))
 }
 
-/// Counts the stopped plugins. It names none, because health needs no key.
+fn restore(desk: &Desk) -> Option<Check> {
+    let at = *desk.restored_at.get()?;
+    let is_finished = desk
+        .coordinator
+        .read(|state| state.has_finished_restore(at));
+    (!is_finished).then(|| check(RESTORE, false, crate::admin::HELD.to_owned()))
+}
+
+/// Counts the stopped plugins. It names none, because every tenant can read health.
 fn signers(desk: &Desk) -> Option<Check> {
     let stopped = desk.coordinator.read(|state| {
         state

@@ -76,6 +76,8 @@ async fn what_was_revoked_after_the_backup_stays_revoked() -> anyhow::Result<()>
     for key in [KEY, &newer] {
         assert_eq!(refusal(&node, key).await?, "");
     }
+    let checks = node.client()?.ready().await?.checks;
+    ensure!(checks.iter().any(|it| it.name == "restore" && !it.ok));
 
     finish(&format!("--from old --revoke {}", &typed[..20]))?.text()?;
     for restarted in [false, true] {

@@ -1,6 +1,6 @@
 // Lists, creates and revokes API keys, of all tenants or of one.
 
-import { create, get, remove, withQuery } from "../api.js";
+import { create, get, health, remove, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
 import { when } from "../format.js";
 import { ask, badge, button, choice, dialog, doing, field, filled, link, secretDialog, section, submit, table, unseen } from "../ui.js";
@@ -10,9 +10,10 @@ const ENDS = [["", "never"], ["30", "after 30 days"], ["90", "after 90 days"], [
 const DAY = 86_400_000;
 const REFRESH = 5_000;
 
-const state = (key, tenants) => {
+const state = (key, tenants, isRestoring) => {
   if (key.revoked_at) return "revoked";
   if (key.expires_at && new Date(key.expires_at) < new Date()) return "expired";
+  if (isRestoring && key.created_at) return "restore unfinished";
   return tenants.some((tenant) => tenant.id === key.tenant && tenant.suspended) ? "tenant suspended" : "ok";
 };
 
@@ -60,11 +61,12 @@ export const keySection = async (context, tenant) => {
   const { me, signal } = context;
   const place = h("div", {});
   const read = async () => {
-    const [{ keys }, { tenants }] = await Promise.all([get(withQuery("admin/keys", { tenant }), signal), get("admin/tenants", signal)]);
+    const [{ keys }, { tenants }, { checks }] = await Promise.all([get(withQuery("admin/keys", { tenant }), signal), get("admin/tenants", signal), health(signal)]);
+    const isRestoring = checks.some((check) => check.name === "restore");
     // The cluster does not store the first key, so the page knows it only from a user who logged in with it.
     if ((tenant ?? me.tenant) === me.tenant && me.credential.startsWith("aur_") && !keys.some((key) => key.id === me.credential))
       keys.unshift({ id: me.credential, tenant: me.tenant, role: me.role, label: "The first key. To end it, remove it from each node's configuration." });
-    return keys.map((key) => ({ ...key, state: state(key, tenants) }));
+    return keys.map((key) => ({ ...key, state: state(key, tenants, isRestoring) }));
   };
   const { again } = await context.watch(REFRESH, [place], read, (keys) => put(place, list(keys, context, () => again())));
   return { again, element: section("Keys", place, h("div", { class: "buttons" }, button("New key", () => make(tenant, context, again), "main"))) };
