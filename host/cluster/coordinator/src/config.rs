@@ -26,9 +26,6 @@ pub struct Config {
     pub address: String,
     /// How the group is formed. Used only while the folder is empty. Default alone.
     pub founding: Founding,
-    /// Why this member must remain a group of one, if it must. Shown to operators who try to add
-    /// another member. Default: none.
-    pub stays_alone: Option<String>,
     /// Digests of the settings that a new member must share with the leader, by name. Default: none.
     pub settings: BTreeMap<String, String>,
     /// The process's TLS. Default none: members then have no certificates.
@@ -110,7 +107,6 @@ impl Config {
             node_id,
             address: String::new(),
             founding: Founding::Alone,
-            stays_alone: None,
             settings: BTreeMap::new(),
             tls: None,
             receipts_dir: dir.join("receipts"),

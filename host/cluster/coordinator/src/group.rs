@@ -45,8 +45,6 @@ pub(crate) struct Group {
     pub(crate) identity: Arc<Identity>,
     /// Where the others reach this member.
     pub(crate) address: String,
-    /// Why no other member may be added, if none may.
-    pub(crate) stays_alone: Option<String>,
     /// Digests of the settings that a new member must share, by name.
     pub(crate) settings: BTreeMap<String, String>,
     pub(crate) tls: Option<Arc<dyn MemberTls>>,

@@ -74,12 +74,6 @@ pub enum MemberError {
     /// This member has no address at which others could reach it.
     #[error("this node was started without an internal address: no other member could reach it")]
     NoAddress,
-    /// This member stores data that other members could not reach.
-    #[error("this node cannot have other members: {reason}")]
-    StaysAlone {
-        /// The reason, and what to do.
-        reason: String,
-    },
     /// No member answers at the given address.
     #[error("member {id} does not answer at {address}: {reason}")]
     Unreachable {

@@ -153,7 +153,6 @@ fn joined(
         let group = Arc::new(Group {
             identity,
             address: config.address.clone(),
-            stays_alone: config.stays_alone.clone(),
             settings: config.settings.clone(),
             tls: config.tls.clone(),
             leader: watch_leader(&raft, misses_leader.subscribe(), stalled, network.clone()),

@@ -205,7 +205,6 @@ impl MemberError {
             Self::Leader { code, .. } => *code,
             Self::LastVoter { .. }
             | Self::NoAddress
-            | Self::StaysAlone { .. }
             | Self::Another { .. }
             | Self::NotEmpty { .. }
             | Self::Earlier { .. }

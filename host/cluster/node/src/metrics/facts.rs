@@ -53,9 +53,7 @@ pub(super) struct LeaderFacts {
     pub(super) leases: u64,
     /// Joined workers that hold a lease.
     pub(super) busy_workers: u64,
-    /// `None` without an archive: the ledger then keeps as many finished tasks as it has room for,
-    /// and forgets older ones.
-    pub(super) archive: Option<ArchiveFacts>,
+    pub(super) archive: ArchiveFacts,
     /// Accepted proofs in the log.
     pub(super) receipts: u64,
     pub(super) workers: Vec<JoinedWorker>,

@@ -219,11 +219,11 @@ impl MemberSource {
                 unfinished: state.queued_count() + state.running_count() + state.waiting_count(),
                 leases: leases_of(state),
                 busy_workers: busy_workers(state),
-                archive: Some(ArchiveFacts {
+                archive: ArchiveFacts {
                     waiting: state.finished_count(),
                     waiting_max,
                     lag_ms: archivist::lag_ms(now, oldest.filter(|_| archives)),
-                }),
+                },
                 receipts: state.log().size(),
                 workers: Vec::new(),
                 tenants: state.settled_usage(),

@@ -319,26 +319,25 @@ fn queue(sheet: &mut Sheet, leader: &LeaderFacts) -> SheetResult {
 }
 
 fn history(sheet: &mut Sheet, leader: &LeaderFacts) -> SheetResult {
-    if let Some(archive) = leader.archive {
-        for (name, help, value) in [
-            (
-                "aureole_archive_waiting_tasks",
-                "Finished tasks in the ledger that are not archived yet.",
-                figure(archive.waiting),
-            ),
-            (
-                "aureole_archive_waiting_tasks_max",
-                "Most finished tasks that the ledger may hold.",
-                figure(archive.waiting_max),
-            ),
-            (
-                "aureole_archive_lag_seconds",
-                "How long the oldest finished task is overdue for archiving.",
-                seconds(archive.lag_ms),
-            ),
-        ] {
-            sheet.figure(Gauge, name, help, value)?;
-        }
+    let archive = leader.archive;
+    for (name, help, value) in [
+        (
+            "aureole_archive_waiting_tasks",
+            "Finished tasks in the ledger that are not archived yet.",
+            figure(archive.waiting),
+        ),
+        (
+            "aureole_archive_waiting_tasks_max",
+            "Most finished tasks that the ledger may hold.",
+            figure(archive.waiting_max),
+        ),
+        (
+            "aureole_archive_lag_seconds",
+            "How long the oldest finished task is overdue for archiving.",
+            seconds(archive.lag_ms),
+        ),
+    ] {
+        sheet.figure(Gauge, name, help, value)?;
     }
     let help = "Accepted proofs in the log of proofs.";
     sheet.figure(

@@ -25,14 +25,13 @@ fn the_clock_difference_is_reported_in_seconds() {
 }
 
 #[test]
-fn archive_metrics_appear_only_with_an_archive() {
+fn the_leader_tells_how_far_the_archive_is_behind() {
     let mut leader = LeaderFacts::default();
-    assert!(!page(&leader).contains("aureole_archive_"));
-    leader.archive = Some(ArchiveFacts {
+    leader.archive = ArchiveFacts {
         waiting: 7,
         waiting_max: 20_000,
         lag_ms: 1_500,
-    });
+    };
     let page = page(&leader);
     for told in [
         "waiting_tasks 7\n",
