@@ -3,6 +3,7 @@
 mod repeater;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
@@ -108,9 +109,9 @@ impl ChildVerifier {
     }
 }
 
-fn failed(error: impl ToString) -> VerifyError {
+fn failed(error: impl Display) -> VerifyError {
     VerifyError {
-        reason: error.to_string(),
+        reason: format!("{error}"),
     }
 }
 

@@ -134,8 +134,8 @@ fn workers_in_quarantine_or_about_to_leave_take_no_tasks() {
 
 #[test]
 fn the_buffer_check_reports_its_counts() {
-    let full = buffer(90, 100, true);
-    assert!(!full.ok && buffer(89, 100, false).ok);
+    let full = buffer(90, 100);
+    assert!(!full.ok && buffer(89, 100).ok);
     let why = full.detail.unwrap_or_default();
     assert_eq!(why, "90 finished tasks in the ledger, room for 100");
 }

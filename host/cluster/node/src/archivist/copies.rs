@@ -185,7 +185,7 @@ impl history_server::History for Copies {
     }
 }
 
-fn unavailable(error: ArchiveError) -> Status {
+fn unavailable(error: impl std::error::Error) -> Status {
     Status::unavailable(causes(&error))
 }
 

@@ -26,13 +26,15 @@ fn the_clock_difference_is_reported_in_seconds() {
 
 #[test]
 fn the_leader_tells_how_far_the_archive_is_behind() {
-    let mut leader = LeaderFacts::default();
-    leader.archive = ArchiveFacts {
+    let archive = ArchiveFacts {
         waiting: 7,
         waiting_max: 20_000,
         lag_ms: 1_500,
     };
-    let page = page(&leader);
+    let page = page(&LeaderFacts {
+        archive,
+        ..LeaderFacts::default()
+    });
     for told in [
         "waiting_tasks 7\n",
         "waiting_tasks_max 20000\n",
