@@ -148,7 +148,7 @@ export interface CeremonyList {
 
 /** One thing that the node depends on. */
 export interface Check {
-  /** An explanation for operators. */
+  /** An explanation for operators. Only a caller with a key gets it. */
   detail?: string;
   /** Its name: `ledger`, `depot`, `workers`, ... */
   name: string;
@@ -548,17 +548,17 @@ export interface FileVerifyRequest {
 
 /** Whether the node accepts work, with the checks of what it depends on. */
 export interface Health {
-  /** The checks by name. They contain no addresses or paths. */
+  /** The checks by name. */
   checks: Check[];
-  /** The node's id. */
+  /** The node's id. Only a caller with a key gets it. */
   node?: string;
   /**
    * Whether the node accepts requests: the check `ledger` passes. The other checks are informative;
    * requests that need them fail with a specific code.
    */
   ready: boolean;
-  /** The node's version. */
-  version: string;
+  /** The node's version. Only a caller with a key gets it. */
+  version?: string;
 }
 
 /** An API key without its secret. */

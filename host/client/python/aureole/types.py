@@ -181,7 +181,7 @@ class Check(Document):
     """One thing that the node depends on."""
 
     detail: str | None
-    """An explanation for operators."""
+    """An explanation for operators. Only a caller with a key gets it."""
     name: str
     """Its name: `ledger`, `depot`, `workers`, ..."""
     ok: bool
@@ -567,14 +567,14 @@ class Health(Document):
     """Whether the node accepts work, with the checks of what it depends on."""
 
     checks: list[Check]
-    """The checks by name. They contain no addresses or paths."""
+    """The checks by name."""
     node: str | None
-    """The node's id."""
+    """The node's id. Only a caller with a key gets it."""
     ready: bool
     """Whether the node accepts requests: the check `ledger` passes. The other checks are informative;
     requests that need them fail with a specific code."""
-    version: str
-    """The node's version."""
+    version: str | None
+    """The node's version. Only a caller with a key gets it."""
 
     def __bool__(self) -> bool:
         return self.get("ready") is True
