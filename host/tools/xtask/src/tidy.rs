@@ -24,7 +24,8 @@ use anyhow::{Context as _, bail};
 const FILE_LINES_MAX: usize = 600;
 
 /// The files with tests that run only on request: their upgrades need a build of the released program.
-const RUN_ON_REQUEST: [&str; 2] = [
+const RUN_ON_REQUEST: [&str; 3] = [
+    "tests/tests/cluster/history.rs",
     "tests/tests/cluster/restarts.rs",
     "tests/tests/identity/revocation.rs",
 ];
