@@ -255,7 +255,7 @@ try {
     const receipt = JSON.parse(await downloaded("Download the receipt"));
     assert.equal(receipt.leaf.task, done);
     await button("Verify here").click();
-    await page.getByText("All checks passed.").waitFor();
+    await page.locator("main").getByText("All checks passed.").waitFor();
     assert.equal(await page.locator("#verdict .checks li.good").count(), 7);
     await page.locator("#trusted", { hasText: "own plugin merkle" }).waitFor();
     assert.ok(![...browser.urls].some((asked) => asked.includes("proofs/verify")), "the node was asked for its verdict");
@@ -341,7 +341,7 @@ try {
     await page.getByText("anybody can forge such proofs").waitFor();
     await button("Verify here").click();
     await page.locator("#verdict li.bad", { hasText: /forge/ }).waitFor();
-    await page.getByText("A check failed.").waitFor();
+    await page.locator("main").getByText("A check failed.").waitFor();
   });
 
   await step("a circuit of other parameters is made, and a running proof is explained and cancelled", async () => {

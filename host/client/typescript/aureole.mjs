@@ -40,7 +40,7 @@ export class Aureole {
 
   constructor(url, options) {
     if (url?.constructor === Object && options === undefined) [url, options] = [undefined, url];
-    this.#http = new Http(url, only(options, "key", "timeout", "retries", "fetch"));
+    this.#http = new Http(url, only(options, "key", "timeout", "retries", "plainHttp", "fetch"));
   }
 
   // Plugins and circuits
