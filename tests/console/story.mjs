@@ -347,7 +347,7 @@ try {
   await step("a circuit of other parameters is made, and a running proof is explained and cancelled", async () => {
     await browser.goto("#/plugins", "Plugins");
     await page.getByRole("table", { name: "Plugins by name and version" }).getByRole("link", { name: "workload", exact: true }).click();
-    await page.getByLabel("k", { exact: true }).fill("13");
+    await page.getByLabel("k", { exact: true }).fill("14");
     await button("Create this circuit").click();
     await page.locator(".heading", { hasText: "Circuit" }).getByText("ready").waitFor();
     await page.getByLabel("start").fill("18446744073709551615");

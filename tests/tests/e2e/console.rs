@@ -36,7 +36,11 @@ async fn the_console_does_all_it_says_in_a_real_browser() -> anyhow::Result<()> 
     let program = Need::Browser.require()?;
     let node = Node::start_with(Options {
         unlimited: true,
-        config: WEBHOOKS.to_owned(),
+        // The story cancels a proof while it runs.
+        config: format!(
+            "{WEBHOOKS}[worker]\nthreads = 1\n{}",
+            aureole_tests::SLOW_PROVER
+        ),
         unsafe_setup: true,
         ..Options::default()
     })?;
