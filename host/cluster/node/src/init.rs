@@ -392,7 +392,9 @@ mod tests {
         };
         let model = tempfile::tempdir().unwrap();
         init_cluster(model.path(), &plan).unwrap();
-        for file in files(model.path()) {
+        // A `.gitignore` only gets more lines.
+        let written = files(model.path()).into_iter();
+        for file in written.filter(|it| !it.ends_with(".gitignore")) {
             let folder = tempfile::tempdir().unwrap();
             let left = folder.path().join(file.strip_prefix(&model).unwrap());
             std::fs::create_dir_all(left.parent().unwrap()).unwrap();
