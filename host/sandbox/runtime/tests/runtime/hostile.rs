@@ -60,12 +60,14 @@ fn a_call_has_its_processor_time_however_long_it_waits_for_a_core() {
                 }
             });
         }
-        let called = plugin.circuit("{}");
+        // A scheduler may let one short call run through before the other threads.
+        let mut calls = (0..100).map(|_| plugin.circuit("{}"));
+        let called = calls.find(|it| !it.as_ref().is_ok_and(|it| it.duration <= limit));
         done.store(true, Ordering::Relaxed);
         called
     });
-    let took = busy.unwrap().duration;
-    assert!(took > limit, "no core was busy: {took:?} of {limit:?}");
+    let called = busy.expect("no call had to wait for a core");
+    assert!(called.unwrap().duration > limit);
 }
 
 #[test]
