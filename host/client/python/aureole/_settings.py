@@ -67,8 +67,9 @@ class Settings:
         if self.key and not (self.node.tls or local or plain_http or _is_listed(self.node)):
             host = self.node.authority
             raise ValueError(
-                f"the API key was not sent, because http://{host} has no TLS and is not this machine: use https://, "
-                f"or set AUREOLE_PLAIN_HTTP={host} or `plain_http=True` if the network itself is protected"
+                f"the API key was not sent, because http://{host} has no TLS and is not this machine: "
+                f"use https://, or set AUREOLE_PLAIN_HTTP={host} or `plain_http=True` if the network "
+                "itself is protected"
             )
 
         file = os.environ.get("AUREOLE_CA_FILE")

@@ -155,12 +155,18 @@ class Environment(unittest.TestCase):
         script = Script(self, *[response(200, {})] * 2)
         variables = {"http_proxy": script.url, "AUREOLE_PLAIN_HTTP": "Node.test:8080, mesh"}
         with mock.patch.dict(os.environ, variables, clear=True):
-            for url in ("http://node.test", "http://mesh:8080", "http://192.0.2.7:8080", "http://localhost.test"):
+            for url in (
+                "http://node.test",
+                "http://mesh:8080",
+                "http://192.0.2.7:8080",
+                "http://localhost.test",
+            ):
                 with self.assertRaisesRegex(ValueError, "^(?!.*aur_k).*AUREOLE_PLAIN_HTTP"):
                     Aureole(url, "aur_k")
             for url in ("http://node.test:8080", "http://mesh"):
                 Aureole(url, "aur_k").me()
-        self.assertEqual([request.headers["authorization"] for request in script.requests], ["Bearer aur_k"] * 2)
+        sent = [request.headers["authorization"] for request in script.requests]
+        self.assertEqual(sent, ["Bearer aur_k"] * 2)
 
     def test_a_key_stays_with_its_own_node(self):
         script = Script(self, *[response(401, {"code": "access.unauthenticated"})] * 2)

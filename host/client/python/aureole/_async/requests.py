@@ -52,7 +52,9 @@ class Call(TypedDict, total=False):
 class AsyncRequests:
     """Sends requests to one node."""
 
-    def __init__(self, url: str | None, key: str | None, timeout: float, retries: int, plain_http: bool) -> None:
+    def __init__(
+        self, url: str | None, key: str | None, timeout: float, retries: int, plain_http: bool
+    ) -> None:
         self._settings = Settings(url, key, plain_http)
         self._transport = Transport(self._settings, timeout)
         self._retries = retries
