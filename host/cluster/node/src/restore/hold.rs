@@ -9,11 +9,11 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use aureole_coordinator::Coordinator;
 use aureole_desk::admin::HELD;
-use aureole_ledger::{CertificateId, Millis};
+use aureole_ledger::{CertificateId, Millis, State};
 use tonic::service::Interceptor;
 use tonic::{Request, Status};
 
-use crate::tls::{Caller, Certificate, Peer, Role, Transport, read_certificates};
+use crate::tls::{Caller, Certificate, Credentials, Peer, Role, Transport, read_certificates};
 
 /// Exists from a restore until its end. It was changed last at the restore, and has the certificates that are not held.
 const FILE: &str = "restore.hold";
@@ -29,6 +29,8 @@ pub(crate) struct Hold {
     knows_members: bool,
     /// Spares Raft's calls the ledger's lock.
     is_on: AtomicBool,
+    /// What refuses revoked certificates on the connections. `None` without TLS.
+    credentials: Option<Arc<Credentials>>,
 }
 
 /// Refuses the callers that a restore holds.
@@ -64,6 +66,7 @@ impl Hold {
             restored_at: millis(fs::metadata(&file)?.modified()?),
             knows_members: own.is_some_and(|own| exempt.contains(&own)),
             is_on: AtomicBool::new(true),
+            credentials: transport.credentials().cloned(),
             exempt,
             file,
         })
@@ -79,8 +82,10 @@ impl Hold {
     pub(super) async fn end_if_finished(&self, coordinator: &Coordinator) {
         let is_finished = |at| coordinator.read(|state| state.has_finished_restore(at));
         if self.since().is_some_and(is_finished) {
-            // The connections' copy of the revocations lags behind the ledger.
-            tokio::time::sleep(super::LOOK_EVERY).await;
+            // The connections' copy of the revocations lags behind the ledger, and must not when the hold ends.
+            if let Some(credentials) = &self.credentials {
+                credentials.follow(&coordinator.read(State::denylist));
+            }
             self.is_on.store(false, Ordering::SeqCst);
             // If the file stays, the next start finds the restore finished too.
             let _removed = tokio::fs::remove_file(&self.file).await;
