@@ -4,7 +4,7 @@ use aureole_api::{Problem, codes, rest};
 use aureole_ledger::{BILL_LEVEL, BillKey, BillTotals, DAY_MS, State};
 use aureole_verbs::{Caller, GetBill};
 
-use super::{Desk, Handle};
+use super::{Desk, Handle, blocking};
 
 /// Most lines of a bill. They fit into the 4 MiB that gRPC clients accept by default.
 const LINES_MAX: usize = 10_000;
@@ -22,12 +22,13 @@ impl Handle<GetBill> for Desk {
         }
         let days = get.since.unwrap_or(0)..get.before.unwrap_or(u64::MAX);
         let end = days.end.saturating_mul(DAY_MS).min(self.coordinator.now());
-        let (start, sums) = self.coordinator.read(|state| {
+        let (start, days) = self.coordinator.read(|state| {
             let first = get.since.or_else(|| state.first_billed_day());
             let start = first.map_or(end, |day| day.saturating_mul(DAY_MS));
             let start = start.max(state.billed_since());
-            (start, state.bill(days, get.tenant.as_ref()))
+            (start, state.billed_days(days))
         });
+        let sums = blocking(move || days.sums(get.tenant.as_ref())).await?;
         if sums.len() > LINES_MAX {
             let detail = format!(
                 "the bill has {} lines, the limit is {LINES_MAX}: ask for one tenant at a time",

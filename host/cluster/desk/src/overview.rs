@@ -1,5 +1,8 @@
 //! A cheap, read-only snapshot of the cluster for administrators.
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
 use aureole_api::{Problem, rest};
 use aureole_coordinator::ClusterStatus;
 use aureole_ledger::{State, TenantId};
@@ -14,23 +17,17 @@ impl Handle<GetOverview> for Desk {
         let workers = self.perform(caller, ListWorkers).await?.workers;
         let at = rest::Timestamp::from_millis(self.coordinator.now());
         let cluster = cluster(self.coordinator.standing());
-        Ok(self.coordinator.read(|state| {
-            let mut tenants = loads(state);
-            let tenant_count = tenants.len() as u64;
-            tenants.sort_by(|a, b| b.live.cmp(&a.live).then_with(|| a.tenant.cmp(&b.tenant)));
-            tenants.truncate(rest::OVERVIEW_TENANTS_MAX as usize);
-            rest::Overview {
-                at,
-                cluster,
-                tasks: rest::TaskCounts {
-                    queued: state.queued_count(),
-                    waiting: state.waiting_count(),
-                    running: state.running_count(),
-                },
-                tenants,
-                tenant_count,
-                workers,
-            }
+        Ok(self.coordinator.read(|state| rest::Overview {
+            at,
+            cluster,
+            tasks: rest::TaskCounts {
+                queued: state.queued_count(),
+                waiting: state.waiting_count(),
+                running: state.running_count(),
+            },
+            tenants: busiest(state),
+            tenant_count: state.tenant_count(),
+            workers,
         }))
     }
 }
@@ -54,21 +51,28 @@ fn cluster(standing: ClusterStatus) -> rest::ClusterStanding {
     }
 }
 
-/// Returns the load of every tenant, including the default tenant, which always exists.
-fn loads(state: &State) -> Vec<rest::TenantLoad> {
+/// Returns the tenants with the most unfinished tasks. Idle ones fill the list, by name.
+fn busiest(state: &State) -> Vec<rest::TenantLoad> {
+    let shown = rest::OVERVIEW_TENANTS_MAX as usize;
     let default = TenantId::default();
-    let made = state.tenants().map(|(id, _)| id);
-    let made = made.filter(|id| **id != default);
-    let all = std::iter::once(&default).chain(made);
-    all.map(|id| {
-        let (usage, holdings) = (state.usage(id), state.holdings(id));
+    let first = state.tenants().take(shown).map(|(id, _)| id);
+    let mut live: BTreeMap<&TenantId, u64> = state.busy_tenants().collect();
+    for id in first.chain([&default]) {
+        live.entry(id).or_insert(0);
+    }
+    let mut ranked = Vec::from_iter(live);
+    // The sort is stable, so equal tenants stay in the order of their names.
+    ranked.sort_by_key(|(_, live)| Reverse(*live));
+    let existing = ranked.into_iter().filter(|(id, _)| state.has_tenant(id));
+    let loads = existing.take(shown).map(|(id, live)| {
+        let usage = state.usage(id);
         rest::TenantLoad {
             tenant: id.to_string(),
-            live: holdings.live_tasks,
-            running: holdings.running,
+            live,
+            running: state.running_of(id),
             proofs: usage.proofs,
             failed: usage.failed,
         }
-    })
-    .collect()
+    });
+    loads.collect()
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::commands;
 use aureole_ledger::limits::SHARED_WITH_MAX;
-use aureole_ledger::{Digest, PluginRecord, PluginState, Role, TenantId, Visibility};
+use aureole_ledger::{Digest, PluginRecord, PluginState, Role, State, TenantId, Visibility};
 use aureole_verbs::{
     Caller, GetPlugin, ListPlugins, ListVersions, Perform, PutPlugin, RetirePlugin, SharePlugin,
 };
@@ -22,9 +22,8 @@ pub const COMPONENT_BYTES_MAX: u64 = 8 << 20;
 impl Handle<ListPlugins> for Desk {
     async fn handle(&self, caller: &Caller, _: ListPlugins) -> Result<rest::PluginList, Problem> {
         let records: Vec<PluginRecord> = self.coordinator.read(|state| {
-            state
-                .plugins()
-                .filter(|plugin| sees(caller, plugin))
+            seen_plugins(state, caller)
+                .into_iter()
                 .map(|plugin| self.signers.judged(state, plugin))
                 .collect()
         });
@@ -273,7 +272,7 @@ impl Desk {
         })
     }
 
-    /// The ready plugin that a mistyped name or version most likely means, among those that the caller sees.
+    /// The ready plugin that a mistyped name or version most likely means, among those that the caller's tenant sees.
     fn similar_plugin(&self, caller: &Caller, reference: &rest::PluginRef) -> Option<String> {
         let rest::PluginRef::Name { name, version } = reference else {
             return None;
@@ -282,8 +281,8 @@ impl Desk {
         let slips_max = if name.len() < 8 { 1 } else { 2 };
         self.coordinator.read(|state| {
             let names = state
-                .plugins()
-                .filter(|plugin| plugin.state == PluginState::Ready && sees(caller, plugin))
+                .plugins_visible_to(&caller.tenant)
+                .filter(|plugin| plugin.state == PluginState::Ready)
                 .filter_map(|plugin| Some(plugin.facts.as_ref()?.name.as_str()))
                 .filter(|known| known.len().abs_diff(name.len()) <= slips_max);
             let (_, nearest) = names
@@ -304,11 +303,9 @@ impl Desk {
     /// How many plugins the caller's tenant uploaded that are still being inspected.
     fn inspecting(&self, caller: &Caller) -> usize {
         self.coordinator.read(|state| {
-            let inspecting = state.plugins().filter(|plugin| {
-                plugin.state == PluginState::Inspecting
-                    && plugin.holders.contains_key(&caller.tenant)
-            });
-            inspecting.count()
+            let own = state.held(&caller.tenant);
+            own.filter(|plugin| plugin.state == PluginState::Inspecting)
+                .count()
         })
     }
 
@@ -336,6 +333,14 @@ async fn scan(bytes: Bytes) -> Result<(), Problem> {
 /// Whether a plugin is visible to a caller.
 pub(super) fn sees(caller: &Caller, plugin: &PluginRecord) -> bool {
     caller.role == Role::Admin || plugin.is_visible_to(&caller.tenant)
+}
+
+/// Returns the plugins that are visible to a caller.
+fn seen_plugins<'a>(state: &'a State, caller: &Caller) -> Vec<&'a PluginRecord> {
+    match caller.role {
+        Role::Admin => state.plugins().collect(),
+        _ => state.plugins_visible_to(&caller.tenant).collect(),
+    }
 }
 
 pub(super) fn check_may_publish(caller: &Caller) -> Result<(), Problem> {

@@ -108,10 +108,7 @@ impl Desk {
     async fn circuit_with_key(&self, caller: &Caller, key: Digest) -> Result<CircuitId, Problem> {
         let found: Vec<_> = self.coordinator.read(|state| {
             state
-                .circuits()
-                .filter(
-                    |it| matches!(&it.state, CircuitState::Ready(facts) if facts.key_digest == key),
-                )
+                .circuits_with_key(key)
                 .filter(|it| reads(state, caller, it))
                 .map(|it| (it.id, it.params))
                 .collect()

@@ -1,10 +1,8 @@
 //! Verifying keys: publish, rotate, revoke.
 
-use std::collections::BTreeSet;
-
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::commands;
-use aureole_ledger::{CircuitState, Digest, Outcome, State, VerifyingKeyName};
+use aureole_ledger::{Digest, Outcome, Role, State, VerifyingKeyName};
 use aureole_verbs::{
     Caller, GetCircuitKey, GetVerifyingKey, ListVerifyingKeys, Perform, PublishVerifyingKey,
     RevokeVerifyingKey,
@@ -22,9 +20,7 @@ impl Handle<ListVerifyingKeys> for Desk {
         _: ListVerifyingKeys,
     ) -> Result<rest::VerifyingKeyList, Problem> {
         Ok(self.coordinator.read(|state| rest::VerifyingKeyList {
-            keys: state
-                .verifying_keys()
-                .filter(|name| caller.sees(&name.owner))
+            keys: seen_names(state, caller)
                 .map(|name| key_view(state, name))
                 .collect(),
             revocations: revocations(state, caller),
@@ -57,10 +53,7 @@ impl Handle<GetCircuitKey> for Desk {
     ) -> Result<rest::CircuitKey, Problem> {
         let facts = self.ready_facts(caller, &circuit)?;
         let (names, revoked) = self.coordinator.read(|state| {
-            let seen = state
-                .verifying_keys()
-                .filter(|name| caller.sees(&name.owner));
-            let names = seen.flat_map(|name| {
+            let names = seen_names(state, caller).flat_map(|name| {
                 let of = name.versions.iter().filter(|one| one.circuit == circuit);
                 of.map(|one| format!("{}@{}", name.name, one.version))
             });
@@ -155,13 +148,21 @@ impl Desk {
     }
 }
 
+/// Returns the names of the caller's tenant, or all names for an administrator.
+fn seen_names<'a>(state: &'a State, caller: &Caller) -> impl Iterator<Item = &'a VerifyingKeyName> {
+    let (all, own) = match caller.role {
+        Role::Admin => (Some(state.verifying_keys()), None),
+        _ => (None, Some(state.verifying_keys_of(&caller.tenant))),
+    };
+    all.into_iter().flatten().chain(own.into_iter().flatten())
+}
+
 /// Resolves a key name in the caller's own tenant. An administrator sees all tenants, and falls
 /// back to another tenant's name if exactly one has it.
 fn named<'a>(state: &'a State, caller: &Caller, name: &str) -> Option<&'a VerifyingKeyName> {
     let own = state.verifying_key_named(&caller.tenant, name);
     own.or_else(|| {
-        let seen = |known: &&VerifyingKeyName| known.name == name && caller.sees(&known.owner);
-        let mut others = state.verifying_keys().filter(seen);
+        let mut others = seen_names(state, caller).filter(|known| known.name == name);
         let only = others.next();
         only.filter(|_| others.next().is_none())
     })
@@ -169,21 +170,14 @@ fn named<'a>(state: &'a State, caller: &Caller, name: &str) -> Option<&'a Verify
 
 /// Returns the revocations of the keys whose circuits the caller may see.
 fn revocations(state: &State, caller: &Caller) -> Vec<rest::Revocation> {
-    if state.revocations().next().is_none() {
-        return Vec::new();
-    }
-    let seen: BTreeSet<Digest> = state
-        .circuits()
-        .filter_map(|circuit| match &circuit.state {
-            CircuitState::Ready(facts) => Some((circuit, facts.key_digest)),
-            CircuitState::Preparing | CircuitState::Rejected(_) => None,
-        })
-        .filter(|(circuit, key)| state.revocation(key).is_some() && reads(state, caller, circuit))
-        .map(|(_, key)| key)
-        .collect();
-    let revocations = state.revocations();
-    revocations
-        .filter(|revocation| seen.contains(&revocation.key))
+    let is_seen = |key| {
+        state
+            .circuits_with_key(key)
+            .any(|circuit| reads(state, caller, circuit))
+    };
+    state
+        .revocations()
+        .filter(|revocation| is_seen(revocation.key))
         .map(revocation_view)
         .collect()
 }

@@ -54,6 +54,30 @@ pub(crate) struct Bills {
     pub(crate) tasks: BTreeMap<TaskId, u64>,
 }
 
+/// The rows of some days.
+#[derive(Debug)]
+pub struct BilledDays(Vec<Shared<BTreeMap<BillKey, BillTotals>>>);
+
+// === impl BilledDays ===
+
+impl BilledDays {
+    /// Sums the days, for one tenant or all.
+    pub fn sums(&self, tenant: Option<&TenantId>) -> BTreeMap<BillKey, BillTotals> {
+        let mut sums = BTreeMap::<BillKey, BillTotals>::new();
+        for rows in &self.0 {
+            let from_tenant = match tenant {
+                Some(tenant) => rows.range((tenant.clone(), None)..),
+                None => rows.range::<BillKey, _>(..),
+            };
+            let is_wanted = |key: &BillKey| tenant.is_none_or(|tenant| *tenant == key.0);
+            for (key, totals) in from_tenant.take_while(|(key, _)| is_wanted(key)) {
+                sums.entry(key.clone()).or_default().add(totals);
+            }
+        }
+        sums
+    }
+}
+
 // === impl BillTotals ===
 
 impl BillTotals {
@@ -105,16 +129,15 @@ impl State {
         days: Range<u64>,
         tenant: Option<&TenantId>,
     ) -> BTreeMap<BillKey, BillTotals> {
-        let mut sums = BTreeMap::<BillKey, BillTotals>::new();
+        self.billed_days(days).sums(tenant)
+    }
+
+    /// Returns the rows of some days. It copies only a pointer for each day, so the caller can sum
+    /// them after it has released the state.
+    pub fn billed_days(&self, days: Range<u64>) -> BilledDays {
         let kept = self.facts().bills.days.iter();
-        for (_, rows) in kept.filter(|(day, _)| days.contains(day)) {
-            for (key, totals) in rows.iter() {
-                if tenant.is_none_or(|tenant| *tenant == key.0) {
-                    sums.entry(key.clone()).or_default().add(totals);
-                }
-            }
-        }
-        sums
+        let wanted = kept.filter(|(day, _)| days.contains(day));
+        BilledDays(wanted.map(|(_, rows)| rows.clone()).collect())
     }
 
     /// Returns the time after which every ended task is in [`State::bill`].

@@ -44,7 +44,7 @@ pub use archive::ArchiveMark;
 pub use audit::{Act, AuditEntry};
 pub use aureole_receipts::Salt;
 pub use backlog::{Backlog, QueueDepth};
-pub use bill::{BILL_LEVEL, BillKey, BillTotals, DAY_MS};
+pub use bill::{BILL_LEVEL, BillKey, BillTotals, BilledDays, DAY_MS};
 pub use ceiling::Ceiling;
 pub use certificate::{
     CertificateFacts, CertificateOrigin, REVOCATION_LEVEL, RevocationList, Revoked,

@@ -80,6 +80,10 @@ pub fn plan_with_parked(
         places: FreeWorkers::new(state, workers, parked),
         reservation: state.reservation(),
     };
+    // The queue reads every tenant that has tasks, and a backlog mostly finds all workers busy.
+    if round.reservation.is_none() && !round.places.any_free() {
+        return commands;
+    }
     let mut queue = FairQueue::new(state, now);
     commands.extend(round.honour_reservation(&mut queue));
     round.lease_queued(&mut queue, &mut commands);

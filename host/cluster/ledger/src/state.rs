@@ -4,6 +4,7 @@
 //! that planning does not search all tasks. They are rebuilt when a snapshot is loaded. Every
 //! change of a task goes through [`State::update_task`], which updates both.
 
+mod catalogue;
 mod ceremonies;
 mod depths;
 mod index;
@@ -23,6 +24,7 @@ use std::collections::BTreeMap;
 use aureole_receipts::Tree;
 use serde::{Deserialize, Serialize};
 
+use self::catalogue::Catalogue;
 use self::index::Index;
 pub(crate) use self::index::LeasedResources;
 pub(crate) use self::key_names::KeyNames;
@@ -155,6 +157,7 @@ pub struct State {
     index: Index,
     outbox: OutboxIndex,
     spares: SpareIndex,
+    catalogue: Catalogue,
 }
 
 impl PartialEq for State {
@@ -183,11 +186,13 @@ impl State {
         }
         let outbox = OutboxIndex::of(&facts.outbox);
         let spares = SpareIndex::of(&facts);
+        let catalogue = Catalogue::of(&facts);
         Self {
             facts,
             index,
             outbox,
             spares,
+            catalogue,
         }
     }
 
@@ -486,10 +491,13 @@ impl State {
     }
 
     pub(crate) fn plugin_mut(&mut self, component: &Digest) -> Option<&mut PluginRecord> {
+        self.catalogue.begin_plugin_change(&self.facts, *component);
         self.facts.plugins.get_mut(component)
     }
 
     pub(crate) fn insert_plugin(&mut self, plugin: PluginRecord) {
+        self.catalogue
+            .begin_plugin_change(&self.facts, plugin.component);
         self.facts.plugins.insert(plugin.component, plugin);
     }
 
@@ -510,6 +518,7 @@ impl State {
         if !self.facts.circuits.contains_key(&circuit.id) {
             self.index.count_circuit(&circuit);
         }
+        self.catalogue.begin_circuit_change(&self.facts, circuit.id);
         self.facts.circuits.insert(circuit.id, circuit);
     }
 
@@ -539,6 +548,7 @@ impl State {
     }
 
     pub(crate) fn circuit_mut(&mut self, id: &CircuitId) -> Option<&mut CircuitRecord> {
+        self.catalogue.begin_circuit_change(&self.facts, *id);
         self.facts.circuits.get_mut(id)
     }
 

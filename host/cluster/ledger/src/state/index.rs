@@ -245,6 +245,12 @@ impl Index {
         self.running.get(tenant).copied().unwrap_or(0)
     }
 
+    pub(super) fn live(&self) -> impl Iterator<Item = (&TenantId, u64)> {
+        self.live
+            .iter()
+            .map(|(tenant, (tasks, _))| (tenant, *tasks))
+    }
+
     pub(super) fn live_of(&self, tenant: &TenantId) -> (u64, u64) {
         self.live.get(tenant).copied().unwrap_or_default()
     }

@@ -64,6 +64,12 @@ impl State {
         self.facts().verifying_keys.all()
     }
 
+    /// Returns a tenant's names of keys, in their order.
+    pub fn verifying_keys_of(&self, tenant: &TenantId) -> impl Iterator<Item = &VerifyingKeyName> {
+        let names = self.facts().verifying_keys.0.get(tenant);
+        names.into_iter().flat_map(BTreeMap::values)
+    }
+
     /// Returns how many names a tenant publishes keys under.
     pub(crate) fn verifying_key_names_of(&self, tenant: &TenantId) -> u64 {
         let names = self.facts().verifying_keys.0.get(tenant);

@@ -61,8 +61,10 @@ impl TaskListIndex {
             heads: BTreeMap::new(),
             oldest_first,
         };
-        let tenants = self.0.iter();
-        let tenants = tenants.filter(|(of, _)| tenant.is_none_or(|tenant| tenant == *of));
+        let tenants = match tenant {
+            Some(tenant) => self.0.range::<TenantId, _>(tenant..=tenant),
+            None => self.0.range::<TenantId, _>(..),
+        };
         let sets = tenants.flat_map(|(_, phases)| phases);
         // A range that ends before its start is empty.
         let sets = sets.filter(|(of, _)| from < to && phase.is_none_or(|phase| phase == **of));

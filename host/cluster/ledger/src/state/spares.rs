@@ -126,6 +126,7 @@ impl State {
     pub(crate) fn remove_circuit(&mut self, id: &CircuitId) {
         self.set_spare(id, None);
         self.facts.readers.with_proofs.remove(id);
+        self.catalogue.begin_circuit_change(&self.facts, *id);
         if let Some(record) = self.facts.circuits.remove(id) {
             self.index.discount_circuit(&record);
         }

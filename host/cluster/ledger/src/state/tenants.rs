@@ -30,6 +30,17 @@ impl State {
         self.facts().tenants.iter()
     }
 
+    /// Returns how many tenants exist, the default tenant included.
+    pub fn tenant_count(&self) -> u64 {
+        let tenants = &self.facts().tenants;
+        tenants.len() as u64 + u64::from(!tenants.contains_key(&TenantId::default()))
+    }
+
+    /// Returns the tenants that have unfinished tasks, by name, with the number of those tasks.
+    pub fn busy_tenants(&self) -> impl Iterator<Item = (&TenantId, u64)> {
+        self.index.live()
+    }
+
     /// Returns a key.
     pub fn key(&self, id: &KeyId) -> Option<&KeyRecord> {
         self.facts().keys.get(id)
@@ -117,11 +128,6 @@ impl State {
     pub(crate) fn stored_bytes_of(&self, tenant: &TenantId) -> u64 {
         let stored = self.held(tenant).filter(|plugin| !plugin.is_retired());
         stored.map(|plugin| plugin.bytes).sum()
-    }
-
-    pub(crate) fn held(&self, tenant: &TenantId) -> impl Iterator<Item = &PluginRecord> {
-        self.plugins()
-            .filter(move |plugin| plugin.holders.contains_key(tenant))
     }
 
     /// Resolves a name and version for a tenant: its own plugin, else a public one, else one that
@@ -218,16 +224,16 @@ impl State {
         called
     }
 
-    /// Returns the plugins that other tenants share with a tenant under a name. It scans every
-    /// plugin, so it is the last step of a lookup.
+    /// Returns the plugins that other tenants share with a tenant under a name. It reads every
+    /// plugin that the tenant sees, so it is the last step of a lookup.
     fn called(&self, tenant: &TenantId, name: &str, version: Option<&str>) -> Vec<&PluginRecord> {
         let is_called = |plugin: &&PluginRecord| {
             let named = plugin.facts.as_ref().is_some_and(|facts| {
                 facts.name == name && version.is_none_or(|version| facts.version == version)
             });
-            named && !plugin.holders.contains_key(tenant) && plugin.is_visible_to(tenant)
+            named && !plugin.holders.contains_key(tenant)
         };
-        self.plugins().filter(is_called).collect()
+        self.plugins_visible_to(tenant).filter(is_called).collect()
     }
 }
 
