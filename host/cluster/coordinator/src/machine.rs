@@ -1,5 +1,7 @@
 //! The ledger as openraft's state machine: kept in memory, and persisted by snapshots and the log.
 
+mod holds;
+
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, TryLockError};
 
 use aureole_ledger::commands::{
@@ -75,7 +77,8 @@ impl Facts {
     }
 
     pub(crate) fn read<R>(&self, look: impl FnOnce(&State) -> R) -> R {
-        look(&self.reading().state)
+        let applied = self.reading();
+        holds::timed(|| look(&applied.state))
     }
 
     /// Reads the membership as of the last applied entry.
@@ -143,7 +146,7 @@ impl Applied {
         let mut events = Vec::new();
         let entries = entries.into_iter();
         let answers = entries.map(|entry| self.apply(entry, &mut events, log));
-        (answers.collect(), events)
+        (holds::timed(|| answers.collect()), events)
     }
 
     fn apply(&mut self, entry: Entry, events: &mut Vec<Event>, log: &TileLog) -> Outcomes {

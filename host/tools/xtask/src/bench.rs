@@ -144,6 +144,12 @@ enum Bench {
         #[arg(long, default_value_t = 200)]
         calls: u32,
     },
+    /// Time of each operation, and of its hold on the ledger's lock, in a large cluster and in one of a tenth its size
+    Operations {
+        /// Tenants, and as many keys and plugins
+        #[arg(long, default_value_t = 10_000)]
+        size: u32,
+    },
 }
 
 /// The longest time for `--quick`, without the time for building.
@@ -376,6 +382,10 @@ impl Bench {
                     arguments,
                 }
             }
+            Self::Operations { size } => Program {
+                binary: "control_plane",
+                arguments: vec!["operations".to_owned(), size.to_string()],
+            },
             Self::Api { seconds } => own("api", seconds),
             Self::Neighbour { calls } => own("neighbour", calls),
             Self::Failover { kills } => own("failover", kills),

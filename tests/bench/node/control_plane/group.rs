@@ -73,7 +73,7 @@ impl Dial for Plain {
 
 /// For tasks that do nothing: no proof is verified and no input has a key.
 #[derive(Debug)]
-struct NullVerifier;
+pub(crate) struct NullVerifier;
 
 #[tonic::async_trait]
 impl Verifier for NullVerifier {
@@ -245,7 +245,10 @@ impl Group {
 }
 
 /// Has a command committed and applied; fails when it is refused.
-async fn commit(leader: &Coordinator, command: impl Into<Command>) -> anyhow::Result<()> {
+pub(crate) async fn commit(
+    leader: &Coordinator,
+    command: impl Into<Command>,
+) -> anyhow::Result<()> {
     match leader.propose(command).await? {
         Outcome::Refused(refusal) => bail!("{refusal:?}"),
         _ => Ok(()),
@@ -276,7 +279,7 @@ fn serve_workers(member: &Coordinator) -> anyhow::Result<String> {
     Ok(address.to_string())
 }
 
-async fn leader(members: &[Coordinator]) -> anyhow::Result<Coordinator> {
+pub(crate) async fn leader(members: &[Coordinator]) -> anyhow::Result<Coordinator> {
     let begun = Instant::now();
     while begun.elapsed() < PATIENCE {
         for member in members {
@@ -352,7 +355,7 @@ pub(crate) fn submission_of(tenant: TenantId, task: TaskId, now: Millis) -> Comm
     })
 }
 
-fn lease(task: TaskId, worker: WorkerId) -> Command {
+pub(crate) fn lease(task: TaskId, worker: WorkerId) -> Command {
     Command::from(LeaseTask {
         task,
         attempt: 1,
@@ -365,7 +368,7 @@ fn lease(task: TaskId, worker: WorkerId) -> Command {
     })
 }
 
-fn complete(task: TaskId, worker: WorkerId, completion: Completion) -> Command {
+pub(crate) fn complete(task: TaskId, worker: WorkerId, completion: Completion) -> Command {
     Command::from(CompleteTask {
         task,
         attempt: 1,

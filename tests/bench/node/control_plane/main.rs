@@ -1,10 +1,12 @@
 //! Three coordinators without provers: `control_plane queue CLIENTS [quick]` measures them with a growing
 //! queue of empty tasks, and `control_plane replay PROOFS [quick]` with proofs that were recorded before.
 //! `control_plane fleet WORKERS TASKS SECONDS [PROOF_MS]` measures them with many workers that come and go.
+//! `control_plane operations SIZE` times each operation of a node with so many tenants, keys and plugins.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
 mod fleet;
 mod group;
+mod operations;
 mod queue;
 mod replay;
 
@@ -32,9 +34,10 @@ async fn main() -> anyhow::Result<()> {
     match std::env::args().nth(1).as_deref() {
         Some("replay") => replay::run(count?.parse()?, quick).await,
         Some("queue") => queue::run(count?.parse()?, quick).await,
+        Some("operations") => operations::run(count?.parse()?).await,
         Some("fleet") => fleet::run(&arguments).await,
         Some(fleet::workers::ARGUMENT) => fleet::workers::run().await,
-        _ => bail!("name a measurement: `replay`, `queue` or `fleet`"),
+        _ => bail!("name a measurement: `replay`, `queue`, `fleet` or `operations`"),
     }
 }
 
