@@ -4,7 +4,11 @@
 
 mod shape;
 
+use std::cell::OnceCell;
+
 use aureole_json::push_step;
+#[doc(hidden)]
+pub use aureole_json::{Part, Step};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use serde_path_to_error::Segment;
@@ -23,10 +27,32 @@ pub const VALUES_MAX: u32 = aureole_json::VALUES_MAX;
 /// # Errors
 /// Every code of the family `json` except those of [`typed`].
 pub fn read(bytes: &[u8]) -> Result<Value, Problem> {
-    aureole_json::read(bytes).map_err(|error| {
-        let problem = Problem::named(error.code, error.detail);
-        error.path.into_iter().fold(problem, Problem::at)
+    aureole_json::read(bytes).map_err(problem)
+}
+
+/// As [`read`], for a server. Each value at the path `texts` becomes a string with its canonical text, and `meter` is
+/// asked before each allocation.
+///
+/// # Errors
+/// As [`read`], and the first problem of `meter` with its place.
+#[doc(hidden)]
+pub fn read_metered(
+    bytes: &[u8],
+    texts: Option<&[Step]>,
+    meter: &dyn Fn(Part) -> Result<(), Problem>,
+) -> Result<Value, Problem> {
+    let refusal = OnceCell::new();
+    let allows = |part| meter(part).map_err(|problem| refusal.set(problem)).is_ok();
+    let read = aureole_json::read_metered(bytes, texts, &allows);
+    read.map_err(|error| match refusal.into_inner() {
+        Some(refusal) => error.path.into_iter().fold(refusal, Problem::at),
+        None => problem(error),
     })
+}
+
+fn problem(error: aureole_json::Error) -> Problem {
+    let problem = Problem::named(error.code, error.detail);
+    error.path.into_iter().fold(problem, Problem::at)
 }
 
 /// Converts a document into a type.

@@ -501,4 +501,6 @@ pub(crate) enum Child {
     Sandbox,
     /// Make or verify proofs
     Prover,
+    /// Check documents against plugins' schemas
+    Schema,
 }

@@ -46,6 +46,7 @@ fn main() -> ExitCode {
             Child::Compile => aureole_worker_engine::child::Kind::Compile,
             Child::Sandbox => aureole_worker_engine::child::Kind::Sandbox,
             Child::Prover => aureole_worker_engine::child::Kind::Prover,
+            Child::Schema => aureole_worker_engine::child::Kind::Schema,
         });
     }
     #[cfg(feature = "evm")]

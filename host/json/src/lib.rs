@@ -5,6 +5,7 @@
 //! skipped, as RFC 8259 allows. A whole number is an integer however it is written (`5.0`, `5e0`), as JSON
 //! Schema has it.
 
+mod canonical;
 mod number;
 
 use std::{cell::RefCell, fmt};
@@ -12,6 +13,7 @@ use std::{cell::RefCell, fmt};
 use serde::de::{DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 
+use self::canonical::Canonical;
 use self::number::Numbers;
 
 /// The maximum nesting depth. Real inputs have under ten levels. This is far below serde_json's own
@@ -35,6 +37,30 @@ pub struct Error {
     pub path: Option<String>,
 }
 
+/// A step of a path into a document.
+#[derive(Clone, Copy, Debug)]
+pub enum Step {
+    /// The member with this key.
+    Key(&'static str),
+    /// Each item of a list.
+    Each,
+}
+
+/// Something that takes more memory than its text while a document is read.
+#[derive(Clone, Copy, Debug)]
+pub enum Part {
+    /// Any value that is built.
+    Value,
+    /// That value is a list or an object.
+    Container,
+    /// The key of a member that is built.
+    Key,
+    /// A key of a large object inside a text. It is kept until the object is sorted.
+    TextKey,
+    /// A number inside a text that may grow when it is written out, such as `1e15`.
+    TextNumber,
+}
+
 impl Error {
     fn new(code: &'static str, detail: impl Into<String>) -> Self {
         Self {
@@ -50,6 +76,19 @@ impl Error {
 /// # Errors
 /// The first fault of the document.
 pub fn read(bytes: &[u8]) -> Result<Value, Error> {
+    read_metered(bytes, None, &|_| true)
+}
+
+/// As [`read`], but each value at the path `texts` becomes a string with its canonical text. `meter` is asked before
+/// each [`Part`] is allocated.
+///
+/// # Errors
+/// The first fault of the document, or `json.size` if `meter` returns false.
+pub fn read_metered(
+    bytes: &[u8],
+    texts: Option<&[Step]>,
+    meter: &dyn Fn(Part) -> bool,
+) -> Result<Value, Error> {
     if matches!(bytes, [0xff, 0xfe, ..] | [0xfe, 0xff, ..]) {
         return Err(Error::new("json.encoding", "the text is UTF-16, not UTF-8"));
     }
@@ -62,6 +101,8 @@ pub fn read(bytes: &[u8]) -> Result<Value, Error> {
         values: RefCell::default(),
         numbers: RefCell::new(Numbers::of(text)),
         fault: RefCell::default(),
+        texts,
+        meter,
     };
     let mut reader = serde_json::Deserializer::from_str(text);
     let value = Strict {
@@ -95,6 +136,8 @@ struct ReadState<'t> {
     values: RefCell<u32>,
     numbers: RefCell<Numbers<'t>>,
     fault: RefCell<Option<Error>>,
+    texts: Option<&'t [Step]>,
+    meter: &'t dyn Fn(Part) -> bool,
 }
 
 /// The path from the root to a value, as a linked list on the stack.
@@ -115,6 +158,17 @@ struct Strict<'a, 't> {
 // === impl JsonPointer ===
 
 impl JsonPointer<'_> {
+    fn is(&self, path: &[Step]) -> bool {
+        match (self, path) {
+            (Self::Root, []) => true,
+            (Self::Key(parent, key), [rest @ .., Step::Key(wanted)]) => {
+                key == wanted && parent.is(rest)
+            }
+            (Self::Index(parent, _), [rest @ .., Step::Each]) => parent.is(rest),
+            _ => false,
+        }
+    }
+
     fn pointer(&self) -> String {
         match self {
             Self::Root => String::new(),
@@ -130,7 +184,32 @@ impl JsonPointer<'_> {
 
 // === impl Strict ===
 
-impl Strict<'_, '_> {
+impl<'a, 't> Strict<'a, 't> {
+    /// The reader of an item or a member.
+    const fn inner<'p>(&self, place: &'p JsonPointer<'p>, depth: u32) -> Strict<'p, 't>
+    where
+        'a: 'p,
+    {
+        Strict {
+            state: self.state,
+            place,
+            depth,
+        }
+    }
+
+    fn meter<E: serde::de::Error>(&self, part: Part) -> Result<(), E> {
+        if (self.state.meter)(part) {
+            return Ok(());
+        }
+        let detail = "the document takes too much memory".to_owned();
+        Err(self.refuse("json.size", detail, self.place))
+    }
+
+    fn duplicate<E: serde::de::Error>(&self, place: &JsonPointer<'_>) -> E {
+        let detail = "the key appears twice in its object".to_owned();
+        self.refuse("json.duplicate_key", detail, place)
+    }
+
     /// Records the first problem and returns an error that stops serde.
     fn refuse<E: serde::de::Error>(
         &self,
@@ -170,6 +249,17 @@ impl<'de> DeserializeSeed<'de> for Strict<'_, '_> {
     type Value = Value;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
+        self.meter(Part::Value)?;
+        if self.state.texts.is_some_and(|texts| self.place.is(texts)) {
+            let mut text = Vec::new();
+            let canonical = Canonical {
+                strict: self,
+                text: &mut text,
+            };
+            canonical.deserialize(deserializer)?;
+            let text = String::from_utf8(text).map_err(serde::de::Error::custom)?;
+            return Ok(Value::String(text));
+        }
         self.count()?;
         deserializer.deserialize_any(self)
     }
@@ -218,14 +308,11 @@ impl<'de> Visitor<'de> for Strict<'_, '_> {
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Value, A::Error> {
         let depth = self.deeper()?;
+        self.meter(Part::Container)?;
         let mut values = Vec::new();
         loop {
             let place = JsonPointer::Index(self.place, values.len());
-            let item = Strict {
-                state: self.state,
-                place: &place,
-                depth,
-            };
+            let item = self.inner(&place, depth);
             match items.next_element_seed(item)? {
                 Some(value) => values.push(value),
                 None => return Ok(Value::Array(values)),
@@ -235,18 +322,15 @@ impl<'de> Visitor<'de> for Strict<'_, '_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<Value, A::Error> {
         let depth = self.deeper()?;
+        self.meter(Part::Container)?;
         let mut map = Map::new();
         while let Some(key) = entries.next_key::<String>()? {
             let place = JsonPointer::Key(self.place, &key);
             if map.contains_key(&key) {
-                let detail = "the key appears twice in its object".to_owned();
-                return Err(self.refuse("json.duplicate_key", detail, &place));
+                return Err(self.duplicate(&place));
             }
-            let item = Strict {
-                state: self.state,
-                place: &place,
-                depth,
-            };
+            self.meter(Part::Key)?;
+            let item = self.inner(&place, depth);
             let value = entries.next_value_seed(item)?;
             map.insert(key, value);
         }

@@ -82,3 +82,68 @@ async fn parameters_outside_their_schema_never_reach_the_plugin() -> anyhow::Res
     );
     is_unharmed(&node)
 }
+
+#[tokio::test]
+async fn a_check_against_a_costly_schema_ends_at_its_limit_and_the_next_one_works()
+-> anyhow::Result<()> {
+    let node = node().await?;
+    // Each level tries the next one twice, so a value that is no integer takes 2^40 steps.
+    let levels = (0..40).map(|level| {
+        let next = json!({"$ref": format!("#/$defs/d{}", level + 1)});
+        (format!("d{level}"), json!({"anyOf": [next, next]}))
+    });
+    let mut levels = serde_json::Map::from_iter(levels);
+    levels.insert("d40".to_owned(), json!({"type": "integer"}));
+    let schema = json!({"$ref": "#/$defs/d0", "$defs": levels}).to_string();
+    let mut plugin = Constant::new("costly", multiply().0, multiply().1);
+    plugin.params_schema.clone_from(&schema);
+    plugin.input_schema = schema;
+    let circuit = node.upload(plugin.build()).await?.default_circuit;
+    let circuit = circuit.ok_or_else(|| anyhow::anyhow!("the plugin has no default circuit"))?;
+    let check = format!("circuits/{circuit}/check");
+    for (route, body, code) in [
+        (
+            "tasks",
+            json!({"plugin": "costly", "input": "a"}),
+            "input.schema",
+        ),
+        (
+            "tasks:together",
+            json!({"plugin": "costly", "params": 1, "inputs": [1, "a"]}),
+            "input.schema",
+        ),
+        (&check, json!({"input": "a"}), "input.schema"),
+        (
+            "circuits",
+            json!({"plugin": "costly", "params": "a"}),
+            "params.schema",
+        ),
+    ] {
+        // On a busy machine the node may answer before the check has had its processor time.
+        let answer = loop {
+            let answer =
+                http::post_json(node.url(), &format!("/api/v1/{route}"), &body.to_string())?
+                    .json()?;
+            if !answer["detail"]
+                .to_string()
+                .contains("other checks came first")
+            {
+                break answer;
+            }
+        };
+        assert_eq!(answer["code"], code, "{answer}");
+        assert!(
+            answer["detail"]
+                .to_string()
+                .contains("1 s of processor time"),
+            "{answer}"
+        );
+    }
+    let (status, answer) = ended(node.url(), "costly", "7")?;
+    assert_eq!(
+        (status, answer["state"].as_str()),
+        (200, Some("done")),
+        "{answer}"
+    );
+    is_unharmed(&node)
+}

@@ -39,7 +39,7 @@ codes! {
         "The plugin has no default parameters.",
         "Add `params` to the request. GET /api/v1/plugins/{name} shows their schema.";
     PARAMS_SCHEMA = "params.schema", 422, "the parameters do not match their schema",
-        "The plugin describes its parameters with a JSON Schema, and these parameters do not match it.",
+        "The plugin describes its parameters with a JSON Schema, and these parameters do not match it. They are also refused if their check exceeds the limit on time or memory.",
         "Correct the parameters as the detail says.";
     PARAMS_INVALID = "params.invalid", 422, "the plugin refused the parameters",
         "The parameters match the schema, but the plugin's own check refused them.",

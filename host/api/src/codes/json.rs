@@ -14,7 +14,7 @@ codes! {
         "Arrays and objects may be nested up to 64 levels deep.",
         "Flatten the document.";
     SIZE = "json.size", 422, "the JSON has too many values",
-        "A document may have up to 1,000,000 values. Every number, string, array, object, true, false and null counts.",
+        "A document may have up to 1,000,000 values. Every number, string, array, object, true, false and null counts. Outside its tasks' inputs a request may have 600,000 values and keys, and there an object or an array counts as 16.",
         "Send less in one request.";
     NUMBER = "json.number", 422, "a number would lose digits",
         "Integers must fit into 64 bits. A number with a point or an exponent must be smaller than 2^53, and a fraction may have only as many digits as a 64-bit float holds.",

@@ -2,7 +2,7 @@
 
 codes! {
     INPUT_SCHEMA = "input.schema", 422, "the input does not match its schema",
-        "The plugin describes its inputs with a JSON Schema, and this input does not match it.",
+        "The plugin describes its inputs with a JSON Schema, and this input does not match it. An input is also refused if its check exceeds the limit on time or memory.",
         "Correct the input as the detail says. GET /api/v1/plugins/{name} shows the schema.";
     INPUT_INVALID = "input.invalid", 422, "the plugin refused the input",
         "The input matches the schema, but the plugin's own check refused it.",

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use super::{DEPTH_MAX, VALUES_MAX, read, typed};
+use super::{DEPTH_MAX, Step, VALUES_MAX, read, read_metered, typed};
 use crate::{
     Problem,
     codes::json,
@@ -250,4 +250,37 @@ fn only_shared_visibility_takes_a_list_of_tenants() {
         let refused = typed::<Sharing>(wrong).unwrap_err();
         assert!(refused.is(code), "{refused}");
     }
+}
+
+/// The text that is left in place of a whole document.
+fn canonical(text: &str) -> Result<Value, Problem> {
+    read_metered(text.as_bytes(), Some(&[]), &|_| Ok(()))
+}
+
+#[test]
+fn a_text_is_what_its_value_prints_and_is_refused_for_the_same_faults() {
+    let many_keys = Vec::from_iter((0..40).rev().map(|key| format!("\"{key}\":[{key}]")));
+    for text in [
+        " [ 1 , -2, 5.0, 1e15, -0, 0.5, 1e-7, true, null, [], {}, \",\" ] ",
+        r#"{"b":{"z":1,"\u0061":[{"y":2.0,"x":"é\n\/\u0000"}]},"a\"":"","":{},"a":18446744073709551615}"#,
+        &format!("{{{}}}", many_keys.join(",")),
+        r#"{"a":[1,{"y":1,"\u0079":2}]}"#,
+        "[1,[2,99.999999999999999999]]",
+        "[1,]",
+        &"[".repeat(DEPTH_MAX as usize + 1),
+        &format!("[{}0]", "0,".repeat(VALUES_MAX as usize)),
+    ] {
+        let printed = read(text.as_bytes()).map(|value| Value::from(value.to_string()));
+        assert_eq!(canonical(text), printed, "{text:.80}");
+    }
+}
+
+#[test]
+fn only_the_values_at_the_given_path_stay_text() {
+    let path = [Step::Key("tasks"), Step::Each, Step::Key("input")];
+    let text = br#"{"input":[1],"tasks":[{"input":[2.0],"params":{"input":[3]}},{"input":"a"}]}"#;
+    assert_eq!(
+        read_metered(text, Some(&path), &|_| Ok(())).unwrap(),
+        json!({"input": [1], "tasks": [{"input": "[2]", "params": {"input": [3]}}, {"input": "\"a\""}]})
+    );
 }

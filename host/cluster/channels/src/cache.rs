@@ -18,6 +18,7 @@ use tower::{BoxError, Service, ServiceExt as _};
 
 use crate::addressee;
 use crate::dial::{Dial, DialError};
+use crate::failure::is_connection_failure;
 
 /// A connection is replaced when a call fails and no call has been answered for this long. After a partition, the
 /// old one would wait a minute or more for the kernel's retransmission. A new one needs three round trips.
@@ -43,6 +44,16 @@ pub struct Channels {
     complained: Arc<Mutex<Option<Instant>>>,
     /// When a call to an address last failed, unless one was answered since.
     failed: Arc<Mutex<BTreeMap<Arc<str>, Instant>>>,
+    silence: Silence,
+}
+
+/// What it means when a call is dropped without an answer.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Silence {
+    /// The address does not answer.
+    IsFailure,
+    /// Nothing: a tenant's request may wait or work for long, and its client may hang up.
+    IsUsual,
 }
 
 struct Connection {
@@ -90,6 +101,16 @@ impl Channels {
             complained: Arc::default(),
             open: Arc::default(),
             failed: Arc::default(),
+            silence: Silence::IsFailure,
+        }
+    }
+
+    /// As [`Channels::new`], for calls that carry tenants' requests. Only a failed connection or ping makes their
+    /// address count as unreachable.
+    pub fn for_requests(dial: Arc<dyn Dial>) -> Self {
+        Self {
+            silence: Silence::IsUsual,
+            ..Self::new(dial)
         }
     }
 
@@ -230,7 +251,11 @@ impl Service<Request<Body>> for Channel {
                 connection,
             };
             let response = call.connection.channel.clone().oneshot(request).await;
-            let response = response.inspect_err(|_| call.channel.note_failure())?;
+            let response = response.inspect_err(|error| {
+                if is_connection_failure(error) {
+                    call.channel.note_failure();
+                }
+            })?;
             call.channel.note_refusal(response.headers());
             if !call.channel.is_misdirected(response.headers()) {
                 *lock(&call.connection.waiting_since) = None;
@@ -249,7 +274,9 @@ impl Drop for Call {
         if waiting_since.is_none_or(|since| since.elapsed() < SILENCE_MAX) {
             return;
         }
-        self.channel.note_failure();
+        if self.channel.channels.silence == Silence::IsFailure {
+            self.channel.note_failure();
+        }
         let (mut open, address) = (lock(&self.channel.channels.open), &*self.channel.address);
         // Another call may have replaced it already. Calls that still use it keep it open until they end.
         if open

@@ -7,7 +7,9 @@
 mod addressee;
 mod cache;
 mod dial;
+mod failure;
 
 pub use addressee::Addressee;
 pub use cache::{Channel, Channels, unreachable};
 pub use dial::{Dial, DialError, NoDialer};
+pub use failure::is_connection_failure;

@@ -11,9 +11,12 @@ use aureole_ledger::{Digest, TenantId};
 use aureole_prover::{Failure, Fault, Values};
 use aureole_store::Secret;
 use aureole_verbs::{Blob, Caller, CheckInput, DrawCircuit, RunPlugin};
-use aureole_worker_engine::{Provers, Sandboxes, SecondPhase, Unsatisfied};
+use aureole_worker_engine::{Provers, Sandboxes, SecondPhase, Subject, Unsatisfied};
 
-use super::{Desk, Handle, blocking, circuits::usable, queue::Queues, storage};
+use super::{
+    Desk, Handle, blocking, circuits::usable, idempotency::plain_input, queue::Queues,
+    schemas::Schemas, storage,
+};
 
 /// Most concurrent checks, including those that wait for a free process. A check takes a tenth of a
 /// second: four keep consoles responsive, and more would delay proofs. One tenant gets at most two.
@@ -37,6 +40,7 @@ pub struct Checker {
     checks: Arc<Queues>,
     /// Separate, so that a page that draws its circuit can still check an input.
     drawings: Arc<Queues>,
+    pub(crate) schemas: Arc<Schemas>,
 }
 
 /// One check, ready to run.
@@ -54,6 +58,7 @@ impl Checker {
     /// Takes the worker's pools of child processes.
     pub fn new(sandboxes: Sandboxes, provers: Provers) -> Self {
         Self {
+            schemas: Arc::new(Schemas::new(sandboxes.schema_processes())),
             sandboxes,
             provers,
             checks: Queues::new("checks", CHECKS_MAX),
@@ -174,8 +179,10 @@ impl Handle<CheckInput> for Desk {
         // A retired plugin's component may have been deleted.
         let reference = rest::PluginRef::Digest(*record.plugin.as_bytes());
         usable(&self.plugin_record(caller, &reference)?, &reference)?;
-        let (input, _) = self.check_input(caller, &circuit, input, false).await?;
-        let input = blocking(move || Secret::new(input.to_string().into_bytes())).await?;
+        let input = blocking(move || plain_input(&input, Subject::Input)).await??;
+        let input = self
+            .check_input(caller, &circuit, input, Subject::Input)
+            .await?;
         let job = Job {
             component: record.plugin,
             circuit: facts.circuit_digest,
@@ -214,12 +221,7 @@ impl Handle<RunPlugin> for Desk {
         let record = self.plugin_record(caller, &run.plugin)?;
         usable(&record, &run.plugin)?;
         let sandboxes = self.checker.sandboxes.clone();
-        let texts = move || {
-            (
-                run.params.to_string(),
-                Secret::new(run.input.to_string().into_bytes()),
-            )
-        };
+        let texts = move || (run.params.to_string(), Secret::new(run.input.text().into()));
         let (params, input) = blocking(texts).await?;
         let bytes = params.len() + input.expose().len();
         let work = async move {

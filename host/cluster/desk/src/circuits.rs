@@ -1,25 +1,20 @@
 //! Circuits: a plugin with parameters, prepared once.
 
+use std::sync::Arc;
+
 use aureole_api::{Problem, ceremony, codes, rest};
 use aureole_ledger::commands::{RegisterCircuit, RegisterWeighed, WeighCircuit};
 use aureole_ledger::{
     CircuitId, CircuitRecord, CircuitState, Command, Digest, Outcome, PluginFacts, PluginRecord,
     PluginState, Role, State,
 };
-use aureole_store::DepotError;
-use aureole_verbs::{Blob, Caller, DownloadCircuit, GetCircuit, PutCircuit};
-use aureole_worker_engine::together;
+use aureole_store::{DepotError, Secret};
+use aureole_verbs::{Blob, Caller, DownloadCircuit, GetCircuit, PutCircuit, canonical_params};
+use aureole_worker_engine::{Subject, together};
 use serde_json::Value;
 
 use super::{Desk, Handle, api_problem, blocking, intake::Incoming, plugins::sees, storage};
 use crate::ids;
-
-/// Parameters are a few numbers and choices.
-const PARAMS_BYTES_MAX: usize = 64 << 10;
-
-/// Further bytes for the strings at their top level, such as a program that the plugin interprets. Unlike lists and
-/// objects, a string does not grow when it is parsed.
-const PARAMS_TEXT_BYTES_MAX: usize = 800 << 10;
 
 /// Largest circuit: the most that a plugin may return.
 const CIRCUIT_BYTES_MAX: u64 = 2 << 30;
@@ -114,24 +109,30 @@ impl Desk {
             });
         };
         let canonical = canonical_params(params)?;
-        let schema = self.schema(&facts.description, "params_schema").await?;
-        let for_plugin = ceremony::for_plugin(params).into_owned();
-        blocking(move || schema.check(&for_plugin))
-            .await?
-            .map_err(|mismatch| {
-                Problem::new(codes::circuit::PARAMS_SCHEMA, mismatch.message)
-                    .at(format!("/params{}", mismatch.path))
-            })?;
+        let canonical = together::mark(inputs, canonical.into_bytes());
+        let id = CircuitId::of(&record.component, &Digest::of(&canonical));
+        let is_known = self.coordinator.read(|state| {
+            let circuit = state.circuit(&id);
+            circuit.is_some_and(|circuit| !matches!(circuit.state, CircuitState::Rejected(_)))
+        });
+        // A known circuit's parameters were checked when it was registered, and each submission repeats them.
+        if !is_known {
+            let text = Arc::new(Secret::new(
+                ceremony::for_plugin(params).to_string().into_bytes(),
+            ));
+            self.check_schema(&caller.tenant, &facts.description, Subject::Params, text)
+                .await?;
+        }
         self.admit_ceremony(params)?;
         if inputs.is_some() {
             self.admit_together()?;
         }
-        self.register_with(
-            caller,
-            record.component,
-            together::mark(inputs, canonical.into_bytes()),
-        )
-        .await
+        if is_known {
+            self.note_use(id);
+            return Ok((id, false));
+        }
+        self.register_with(caller, record.component, id, canonical)
+            .await
     }
 
     /// Registers a new circuit, after storing its parameters.
@@ -139,18 +140,9 @@ impl Desk {
         &self,
         caller: &Caller,
         plugin: Digest,
+        id: CircuitId,
         canonical: Vec<u8>,
     ) -> Result<(CircuitId, bool), Problem> {
-        let id = CircuitId::of(&plugin, &Digest::of(&canonical));
-        let known = self.coordinator.read(|state| {
-            state
-                .circuit(&id)
-                .is_some_and(|circuit| !matches!(circuit.state, CircuitState::Rejected(_)))
-        });
-        if known {
-            self.note_use(id);
-            return Ok((id, false));
-        }
         let bytes = canonical.len() as u64;
         let reservation = self.reserve(&caller.tenant, Incoming::Params { circuit: id, bytes })?;
         let params = self
@@ -260,28 +252,6 @@ impl Desk {
 /// Whether a caller may read a circuit and verify its proofs.
 pub(super) fn reads(state: &State, caller: &Caller, circuit: &CircuitRecord) -> bool {
     caller.role == Role::Admin || state.may_read(&caller.tenant, circuit)
-}
-
-/// Writes parameters as they are stored.
-///
-/// # Errors
-/// When they are too large.
-pub fn canonical_params(params: &Value) -> Result<String, Problem> {
-    let canonical = params.to_string();
-    let members = params.as_object().into_iter().flatten();
-    let texts: usize = members.filter_map(|(_, it)| Some(it.as_str()?.len())).sum();
-    let limit = PARAMS_BYTES_MAX + texts.min(PARAMS_TEXT_BYTES_MAX);
-    if canonical.len() > limit {
-        return Err(Problem::new(
-            codes::circuit::PARAMS_TOO_LARGE,
-            format!(
-                "params have {} bytes, the limit is {limit}",
-                canonical.len()
-            ),
-        )
-        .at("/params"));
-    }
-    Ok(canonical)
 }
 
 /// Returns the facts of a plugin, or an error if it does not accept new circuits and tasks.

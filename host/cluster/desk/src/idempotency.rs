@@ -5,16 +5,17 @@
 //! guesses after the input's key is destroyed. So the request's digest also covers the text of the
 //! Idempotency-Key, which is never stored. Our clients use 128 random bits for it.
 
-use std::sync::Arc;
-
 use aureole_api::{Problem, codes, rest::PluginRef};
 use aureole_ledger::{CircuitId, Digest, Idempotency, Millis, Priority, TaskId, TenantId};
 use aureole_store::Secret as Private;
-use aureole_verbs::{Caller, SubmitTask, Target};
-use serde_json::Value;
+use aureole_verbs::{Caller, Input, SubmitTask, Target};
+use aureole_worker_engine::Subject;
 
 use super::{Desk, blocking, plugins::sees, refused, tasks::INPUT_BYTES_MAX};
 use crate::secret::Secret;
+
+/// An input up to this size is copied and hashed in less time than a blocking thread takes to wake up.
+const INLINE_BYTES_MAX: usize = 4 << 10;
 
 /// The fields of a submission other than its circuit and input.
 pub(super) struct SubmissionOptions {
@@ -27,25 +28,30 @@ pub(super) struct SubmissionOptions {
 // === impl Desk ===
 
 impl Desk {
-    /// Serializes an input for sealing, and computes the submission's idempotency digests. Runs on
-    /// a blocking thread: serializing and hashing 8 MiB takes tens of milliseconds.
+    /// Copies an input for sealing, and computes the submission's idempotency digests. A large input goes to
+    /// a blocking thread: hashing 8 MiB takes tens of milliseconds.
     pub(super) async fn take_input(
         &self,
         tenant: &TenantId,
         circuit: Option<CircuitId>,
         options: SubmissionOptions,
-        input: &Arc<Value>,
-        is_list: bool,
+        input: Input,
+        subject: Subject,
     ) -> Result<(Private, Option<Idempotency>), Problem> {
-        let (desk, tenant, input) = (self.clone(), tenant.clone(), Arc::clone(input));
-        let taken = blocking(move || {
-            let plain = plain_input(&input, is_list)?;
+        let desk = self.clone();
+        let tenant = tenant.clone();
+        let bytes = input.text().len();
+        let take = move || {
+            let plain = plain_input(&input, subject)?;
             let idempotency = circuit.and_then(|circuit| {
                 idempotency(&desk.secret, &tenant, &circuit, &options, plain.expose())
             });
             Ok((plain, idempotency))
-        });
-        taken.await?
+        };
+        match bytes <= INLINE_BYTES_MAX {
+            true => take(),
+            false => blocking(take).await?,
+        }
     }
 
     /// Makes a plugin's name mean what it meant when the submission's key was first used. The request's
@@ -138,11 +144,20 @@ impl Desk {
 }
 
 /// An input, or a list of them, as the bytes that are sealed.
-pub(super) fn plain_input(input: &Value, is_list: bool) -> Result<Private, Problem> {
-    let plain = match input.as_array().filter(|_| is_list) {
-        Some(inputs) => aureole_worker_engine::together::lines(inputs),
-        None => Private::new(input.to_string().into_bytes()),
+pub(super) fn plain_input(input: &Input, subject: Subject) -> Result<Private, Problem> {
+    let plain = match subject {
+        Subject::Inputs => input
+            .items()
+            .into_iter()
+            .flat_map(|line| [line, "\n"])
+            .collect(),
+        Subject::Input | Subject::Params => input.text().to_owned(),
     };
+    within_limit(Private::new(plain.into_bytes()))
+}
+
+/// Refuses an input that is too large to be sealed.
+pub(super) fn within_limit(plain: Private) -> Result<Private, Problem> {
     if plain.len() > INPUT_BYTES_MAX {
         let detail = format!(
             "the input has {} bytes, the limit is {INPUT_BYTES_MAX}",

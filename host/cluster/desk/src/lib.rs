@@ -28,6 +28,7 @@ pub mod questions;
 mod queue;
 mod receipts;
 mod rollout;
+mod schemas;
 mod sealed;
 pub mod secret;
 pub mod signers;
@@ -47,7 +48,7 @@ mod webhooks;
 mod workers;
 
 pub use aureole_schema::{Mismatch, Schema};
-pub use circuits::canonical_params;
+pub use aureole_verbs::canonical_params;
 pub use plugins::COMPONENT_BYTES_MAX;
 pub use rollout::ledger_naming;
 
@@ -55,14 +56,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::fmt;
 use std::ops::Deref;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 
 use async_trait::async_trait;
 use aureole_api::{Problem, codes, rest};
 use aureole_coordinator::blobs::{KeyRing, KeysError, Upkeep};
 use aureole_coordinator::receipts::CheckpointSigner;
 use aureole_coordinator::{Coordinator, ProposeError};
-use aureole_ledger::{CircuitId, Command, Digest, Outcome, Refusal, TaskId};
+use aureole_ledger::{CircuitId, Command, Outcome, Refusal, TaskId};
 use aureole_store::{ArchiveError, Depot, DepotError, SharedBlobs};
 use aureole_verbs::{Caller, Perform, Principal, Verb};
 use aureole_webhooks::Dispatcher;
@@ -71,10 +72,6 @@ use crate::documents::Documents;
 use crate::history::{History, UnusableArchive};
 use crate::secret::Secret;
 use crate::signers::Signers;
-
-/// Size of the cache of compiled schemas: a hundred plugins with a parameter and an input schema
-/// each.
-const SCHEMAS_KEPT_MAX: usize = 200;
 
 /// Carries out the gateway's verbs. A node has one desk, and clones share it.
 #[derive(Clone)]
@@ -131,8 +128,6 @@ pub struct Parts {
     uses: Mutex<BTreeSet<CircuitId>>,
     /// Held while a resource is being changed; see `change`.
     changes: tokio::sync::RwLock<()>,
-    /// Compiled schemas, by the digest of the plugin's description and the schema's name in it.
-    schemas: Mutex<BTreeMap<(Digest, &'static str), Schema>>,
 }
 
 /// The stores that a desk reads and writes.
@@ -181,7 +176,6 @@ impl Desk {
             history,
         } = stores;
         let documents = Documents::new(depot.clone());
-        let schemas = Mutex::new(BTreeMap::new());
         Self(Arc::new(Parts {
             depot,
             keys,
@@ -206,7 +200,6 @@ impl Desk {
             submitting: Mutex::default(),
             uses: Mutex::default(),
             changes: tokio::sync::RwLock::default(),
-            schemas,
         }))
     }
 
@@ -244,31 +237,6 @@ impl Desk {
             tokio::spawn(async move { coordinator.step_aside().await });
         }
         problem
-    }
-
-    /// Returns a schema from a plugin's description. Compiled schemas are cached.
-    async fn schema(&self, description: &Digest, name: &'static str) -> Result<Schema, Problem> {
-        let key = (*description, name);
-        let kept = || self.schemas.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(schema) = kept().get(&key) {
-            return Ok(schema.clone());
-        }
-        let document = self.documents.get(description).await?;
-        let schema = document.get(name).cloned().unwrap_or_default();
-        let schema = blocking(move || Schema::compile(&schema))
-            .await?
-            .map_err(|reason| {
-                Problem::new(
-                    codes::plugin::DESCRIPTION,
-                    format!("the plugin's {name}: {reason}"),
-                )
-            })?;
-        let mut schemas = kept();
-        if schemas.len() >= SCHEMAS_KEPT_MAX {
-            schemas.clear();
-        }
-        schemas.insert(key, schema.clone());
-        Ok(schema)
     }
 }
 

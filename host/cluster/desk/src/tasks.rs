@@ -12,15 +12,15 @@ use aureole_ledger::{
 use aureole_store::{ArchivedTask, Cursor, InputKey, Order, Page, Secret};
 use aureole_telemetry::traceparent;
 use aureole_verbs::{Caller, CancelTask, GetTask, ListTasks, Sort, SubmitTask};
+use aureole_worker_engine::Subject;
 use base64::Engine as _;
-use serde_json::Value;
 use tracing::{Instrument as _, Span};
 
 use super::{
-    Desk, Handle, blocking,
-    idempotency::{SubmissionOptions, plain_input},
+    Desk, Handle,
+    idempotency::{SubmissionOptions, within_limit},
     intake::{Incoming, SubmissionId},
-    no_history, sealed, storage, together,
+    no_history, sealed, storage,
 };
 
 /// Largest input as canonical JSON. It equals the gateway's limit for a body.
@@ -236,9 +236,9 @@ impl Desk {
             deadline,
             key,
         };
-        let (input, is_list) = (Arc::new(input), inputs.is_some());
-        let taken = self.take_input(&caller.tenant, resolved.circuit(), options, &input, is_list);
-        let (mut plain, idempotency) = taken.await?;
+        let subject = inputs.map_or(Subject::Input, |_| Subject::Inputs);
+        let taken = self.take_input(&caller.tenant, resolved.circuit(), options, input, subject);
+        let (plain, idempotency) = taken.await?;
         // Look for a repetition before the checks for new tasks: by now the plugin may be retired
         // or the archive down.
         if let Some(first) = self.repeated(caller, idempotency)? {
@@ -247,10 +247,7 @@ impl Desk {
         self.history.admit(&self.coordinator)?;
         let circuit = self.ensure_circuit(caller, &resolved).await?;
         self.admit_proof(caller, &circuit)?;
-        let input = Arc::unwrap_or_clone(input);
-        if let (input, true) = self.check_input(caller, &circuit, input, is_list).await? {
-            plain = blocking(move || plain_input(&input, is_list)).await??;
-        }
+        let plain = self.check_input(caller, &circuit, plain, subject).await?;
         self.admit_deadline(deadline)?;
         let input_bytes = plain.len() as u64;
         let incoming = Incoming::Input {
@@ -347,15 +344,14 @@ impl Desk {
         Err(Problem::new(codes::task::DEADLINE_PAST, detail).at("/deadline"))
     }
 
-    /// Checks an input, or each of a list, against its plugin's schema. Runs on a blocking thread,
-    /// because an input may have 8 MiB. Returns the input for the plugin, and whether it has changed.
+    /// Checks an input, or each of a list, against its plugin's schema. Returns the input for the plugin.
     pub(super) async fn check_input(
         &self,
         caller: &Caller,
         circuit: &CircuitId,
-        mut input: Value,
-        is_list: bool,
-    ) -> Result<(Value, bool), Problem> {
+        input: Secret,
+        subject: Subject,
+    ) -> Result<Secret, Problem> {
         let plugin = self.circuit_record(caller, circuit)?.plugin;
         let description = self.coordinator.read(|state| {
             state
@@ -370,18 +366,13 @@ impl Desk {
                 "the plugin has no description yet",
             ));
         };
-        let schema = self.schema(&description, "input_schema").await?;
-        let checked = blocking(move || {
-            let changed = match is_list {
-                true => together::admit_each(&schema, &mut input),
-                false => schema.admit(&mut input),
-            };
-            changed.map(|changed| (input, changed))
-        })
-        .await?;
-        checked.map_err(|mismatch| {
-            Problem::new(codes::witness::INPUT_SCHEMA, mismatch.message).at(mismatch.path)
-        })
+        let input = Arc::new(input);
+        let checked = self.check_schema(&caller.tenant, &description, subject, Arc::clone(&input));
+        match checked.await? {
+            Some(changed) => within_limit(changed),
+            None => Ok(Arc::try_unwrap(input)
+                .unwrap_or_else(|shared| Secret::new(shared.expose().to_vec()))),
+        }
     }
 
     /// Encrypts an input with its own key and stores it. The plaintext goes no further.

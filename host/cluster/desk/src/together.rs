@@ -6,7 +6,7 @@ use aureole_ledger::{CircuitId, State};
 use aureole_verbs::{Caller, PutTogetherCircuit, SubmitTogether, Target};
 use serde_json::Value;
 
-use super::{Desk, Handle, Mismatch, Schema};
+use super::{Desk, Handle, blocking};
 
 /// The first level whose builds can read and verify a circuit for several inputs.
 const LEVEL: u32 = 5;
@@ -20,7 +20,8 @@ impl Handle<SubmitTogether> for Desk {
         SubmitTogether(submission): SubmitTogether,
     ) -> Result<rest::Task, Problem> {
         let mut submission = self.with_first_version(caller, submission).await?;
-        let inputs = rest::together_count(submission.input.as_array().map_or(0, Vec::len))?;
+        let list = submission.input.clone();
+        let inputs = rest::together_count(blocking(move || list.items().len()).await?)?;
         submission.target = self.with_params(caller, submission.target).await?;
         self.submit(caller, submission, Some(inputs), None).await
     }
@@ -112,16 +113,4 @@ impl Desk {
         );
         Err(Problem::new(codes::task::INPUTS, detail).at("/circuit"))
     }
-}
-
-/// [`Schema::admit`] for each input of a list. Names the first that breaks the schema.
-pub(super) fn admit_each(schema: &Schema, inputs: &mut Value) -> Result<bool, Mismatch> {
-    let mut changed = false;
-    for (index, input) in inputs.as_array_mut().into_iter().flatten().enumerate() {
-        changed |= schema.admit(input).map_err(|mut mismatch| {
-            mismatch.path.insert_str(0, &format!("/inputs/{index}"));
-            mismatch
-        })?;
-    }
-    Ok(changed)
 }

@@ -23,6 +23,7 @@ mod process;
 mod prover;
 mod regions;
 mod sandbox;
+mod schema;
 mod witness;
 
 use std::fmt;
@@ -47,6 +48,8 @@ pub enum Kind {
     Sandbox,
     /// Makes keys and proofs, and verifies proofs.
     Prover,
+    /// Checks documents against plugins' schemas.
+    Schema,
 }
 
 /// The request handler of one kind of child process.
@@ -132,6 +135,7 @@ fn serve(kind: Kind) -> Result<(), String> {
                 settings,
             ))
         }
+        (Kind::Schema, Role::Schema) => Box::new(schema::Schemas::new()),
         (kind, _) => {
             return Err(format!(
                 "this is a {kind} process, but its settings are for another kind"
@@ -202,6 +206,7 @@ impl Kind {
             Self::Compile => "compile",
             Self::Sandbox => "sandbox",
             Self::Prover => "prover",
+            Self::Schema => "schema",
         }
     }
 }
@@ -216,9 +221,9 @@ impl FromStr for Kind {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        [Self::Compile, Self::Sandbox, Self::Prover]
+        [Self::Compile, Self::Sandbox, Self::Prover, Self::Schema]
             .into_iter()
             .find(|kind| kind.name() == text)
-            .ok_or_else(|| "expected compile, sandbox or prover".to_owned())
+            .ok_or_else(|| "expected compile, sandbox, prover or schema".to_owned())
     }
 }

@@ -293,6 +293,13 @@ impl ExitReport {
             .is_some_and(|line| line.starts_with("memory allocation of"))
     }
 
+    /// Whether the child was stopped by too deep a recursion.
+    pub(crate) fn overflowed_its_stack(&self) -> bool {
+        let line = self.last_line.as_deref().unwrap_or_default();
+        line.contains("stack overflow")
+            || self.signal == Some(rustix::process::Signal::SEGV.as_raw())
+    }
+
     /// Whether the system stopped the child for its processor time.
     pub(crate) fn ran_out_of_cpu_time(&self) -> bool {
         self.signal == Some(rustix::process::Signal::XCPU.as_raw())

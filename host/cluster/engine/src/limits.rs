@@ -81,6 +81,28 @@ pub(crate) const COMPILE_TIMEOUT: Duration = COMPILE_CPU.saturating_mul(CLOCK_PE
 /// Address space of one compilation: twice what the largest admitted component was seen to take.
 pub(crate) const COMPILE_MEMORY: u64 = 2 << 30;
 
+/// Processor time of one check against a schema, and what each whole MiB of the document adds. The schemas of the
+/// first-party plugins take a few hundredths of that.
+pub(crate) const SCHEMA_CPU: Duration = Duration::from_secs(1);
+/// See [`SCHEMA_CPU`].
+pub(crate) const SCHEMA_CPU_PER_MIB: Duration = Duration::from_secs(1);
+
+/// Memory of a schema process. A million nested objects, which a request may have, take 660 MB.
+pub(crate) const SCHEMA_MEMORY: u64 = 1 << 30;
+
+/// Its address space beside that, for the program and the stacks. They take about 250 MiB, and mimalloc reserves
+/// a whole GiB at the start.
+pub(crate) const SCHEMA_PROGRAM_ADDRESSES: u64 = 512 << 20;
+
+/// A schema process that has grown beyond this is replaced, so that the next check has all the memory.
+pub(crate) const SCHEMA_KEPT_BYTES_MAX: u64 = 128 << 20;
+
+/// Compiled schemas that such a process keeps: those of sixteen plugins.
+pub(crate) const SCHEMAS_KEPT_MAX: usize = 32;
+
+/// Added to the niceness of a schema process. A caller waits for it, so it goes before the provers.
+pub(crate) const SCHEMA_NICE: i32 = 3;
+
 /// Extra elapsed time for a plugin's call: for loading the code, and for converting and checking
 /// the result.
 pub(crate) const SANDBOX_GRACE: Duration = Duration::from_secs(15);

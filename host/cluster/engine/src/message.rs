@@ -4,6 +4,7 @@
 //! the header as byte strings, in the order that each variant documents.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 pub use aureole_prover::Setup;
 use aureole_prover::{
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::lent::{SharedFile, SharedMemorySlices};
 use crate::limits::TIMEOUT_WORK;
 use crate::problem::Problem;
+use crate::schemas::{SchemaRefusal, Subject};
 
 /// Pairs of advice column and row.
 type Cells = Vec<(u32, u32)>;
@@ -123,6 +125,9 @@ pub(crate) enum Request {
     /// Prover child: generate the parameters that are missing on disk. Replies: [`Reply::Params`]
     /// for each k before it is generated, then [`Reply::Done`].
     GenerateParams { k_min: u32, k_max: u32 },
+    /// Schema child: check a document within so much processor time. Blobs: schema, document. Replies:
+    /// [`Reply::Usage`], then [`Reply::SchemaRefused`], or [`Reply::Done`] with the document if it has changed.
+    CheckSchema { subject: Subject, limit: Duration },
 }
 
 /// A reply from a child process.
@@ -158,6 +163,8 @@ pub(crate) enum Reply {
     Printed { line: String },
     /// The plugin, the parameters, the circuit or the input is to blame.
     Refused(Problem),
+    /// A document is refused by its schema.
+    SchemaRefused(SchemaRefusal),
     /// This process has too little memory for the circuit.
     TooSmall { detail: String, needed: u64 },
     /// The node is to blame; another attempt may end differently.
@@ -249,7 +256,7 @@ pub(crate) struct Start {
     pub(crate) nice: i32,
     /// How long the parent lets the child hang during a call.
     #[serde(skip)]
-    pub(crate) hang_timeout: std::time::Duration,
+    pub(crate) hang_timeout: Duration,
     /// The kind of child, with its settings.
     pub(crate) role: Role,
 }
@@ -260,6 +267,8 @@ pub(crate) struct Start {
 pub(crate) enum Role {
     /// Scans and compiles one component.
     Compile { limits: aureole_runtime::Limits },
+    /// Checks documents against plugins' schemas.
+    Schema,
     /// Runs plugins.
     Sandbox {
         limits: aureole_runtime::Limits,

@@ -29,7 +29,7 @@ use crate::provers::CoreShare;
 pub struct ChildCommand {
     /// The program.
     pub program: PathBuf,
-    /// Its first arguments; the kind (`compile`, `sandbox`, `prover`) follows them.
+    /// Its first arguments; the kind (`compile`, `sandbox`, `prover`, `schema`) follows them.
     pub args: Vec<String>,
 }
 

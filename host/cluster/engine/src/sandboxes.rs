@@ -189,6 +189,12 @@ impl Sandboxes {
         })
     }
 
+    /// Returns new processes for checks against schemas, which start as the sandboxes do.
+    #[must_use]
+    pub fn schema_processes(&self) -> crate::SchemaProcesses {
+        crate::SchemaProcesses::new(&self.inner.config)
+    }
+
     /// Starts as many processes as one component may use, so that the first calls need not wait for
     /// them. The spare process for other components starts only when all others are busy. That
     /// takes some milliseconds, and most workers never need it.

@@ -24,7 +24,7 @@ use crate::{
     Caller,
     budget::{Reservation, Weight},
     extract::MessageFields,
-    json,
+    json::{self, Inputs, Meter},
     shared::Shared,
 };
 
@@ -39,8 +39,17 @@ pub(crate) struct JsonBody {
 ///
 /// # Errors
 /// An unsupported header (415), too many bytes (413), a timeout (408), a busy node (503), or the
-/// errors of [`json::read_anywhere`].
-pub(crate) async fn read_json(shared: &Shared, mut body: Request) -> Result<JsonBody, Problem> {
+/// errors of [`Meter::read`].
+pub(crate) async fn read_json(shared: &Shared, body: Request) -> Result<JsonBody, Problem> {
+    read_json_with(shared, body, None).await
+}
+
+/// As [`read_json`], for a body with inputs. They stay text: see [`json::input`].
+pub(crate) async fn read_json_with(
+    shared: &Shared,
+    mut body: Request,
+    inputs: Inputs,
+) -> Result<JsonBody, Problem> {
     if let Some(fields) = body.extensions_mut().get_mut::<MessageFields>() {
         let value = mem::take(&mut fields.body);
         let reservation = reservation_of(shared, body.extensions());
@@ -60,8 +69,9 @@ pub(crate) async fn read_json(shared: &Shared, mut body: Request) -> Result<Json
     }
     let reservation = reservation_of(shared, body.extensions());
     let chunks = chunks(shared, body.into_body(), max, over);
-    let bytes = whole(budgeted(reservation.clone(), chunks, Weight::of_json)).await?;
-    let value = json::read_anywhere(bytes).await?;
+    let bytes = whole(budgeted(reservation.clone(), chunks)).await?;
+    let meter = Meter::new(Some(reservation.clone()));
+    let value = json::anywhere(bytes.len(), move || meter.read(&bytes, inputs)).await?;
     Ok(JsonBody { value, reservation })
 }
 
@@ -93,12 +103,7 @@ where
             format!("the call is larger than the limit of {max} bytes"),
         )
     };
-    // Weigh a gRPC message as JSON, because it holds JSON as text.
-    let bounded = budgeted(
-        reservation,
-        chunks(shared, body, max, over),
-        Weight::of_json,
-    );
+    let bounded = budgeted(reservation, chunks(shared, body, max, over));
     Body::from_stream(bounded.map(move |chunk| chunk.map_err(|problem| refusal(&problem))))
 }
 
@@ -106,13 +111,12 @@ where
 fn budgeted(
     reservation: Reservation,
     chunks: impl Stream<Item = Result<Bytes, Problem>> + Send + 'static,
-    weigh: fn(Weight, &[u8]) -> Weight,
 ) -> impl Stream<Item = Result<Bytes, Problem>> + Send + 'static {
     let state = (Box::pin(chunks), reservation, Weight::default());
-    stream::unfold(state, move |(mut chunks, reservation, weight)| async move {
+    stream::unfold(state, |(mut chunks, reservation, weight)| async move {
         let chunk = chunks.next().await?;
         let weight = match &chunk {
-            Ok(chunk) => weigh(weight, chunk),
+            Ok(chunk) => weight.of_bytes(chunk),
             Err(_) => weight,
         };
         let chunk = chunk.and_then(|chunk| reservation.grow_to(weight).map(|()| chunk));
@@ -147,7 +151,7 @@ pub(crate) async fn read_component(
     let signature = signature(body.headers())?;
     let reservation = reservation_of(shared, body.extensions());
     let chunks = chunks(shared, body.into_body(), max, over);
-    let component = whole(budgeted(reservation.clone(), chunks, Weight::of_bytes)).await?;
+    let component = whole(budgeted(reservation.clone(), chunks)).await?;
     let upload = PutPlugin {
         component,
         signature,

@@ -1,36 +1,23 @@
 //! The memory budget for request bodies. It has a total, and a tenant may use as much as it leaves
 //! free.
 //!
-//! A body reserves memory as it arrives, by its estimated size in memory rather than its length.
+//! A body reserves its length as it arrives, and more for the values that are built from it. The unit is the
+//! *weight*: one byte of a body, which takes four bytes of memory on its way to the leader.
 //! When the budget is used up, the request is refused with `node.busy`. It is never queued, because
 //! a waiting request holds a connection.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use aureole_api::{Problem, codes::node, json::VALUES_MAX};
+use aureole_api::{Problem, codes::node};
 use aureole_ledger::TenantId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use crate::limits::REQUEST_WEIGHT_MAX;
 use crate::shares::{Share, Shares};
 
 /// Bodies up to this weight reserve nothing, so that a few large, slow uploads cannot block all
-/// requests.
-const FREE: u64 = 64 * 1024;
-
-/// The extra weight of an object. A value needs up to sixteen times its text in memory. An object's
-/// first entry allocates space for eleven, which is 632 bytes however short the entry is.
-const OBJECT: u64 = 39;
-
-/// The extra weight of a list: its first entry allocates space for four, which is 128 bytes.
-const LIST: u64 = 7;
-
-/// The extra weight of a field in a gRPC message. An empty string in a list has two bytes on the
-/// wire, and 144 in memory until the handler has converted it.
-const FIELD: u64 = 8;
-
-/// The maximum extra weight of one body. An object with an entry is two values, and a document has
-/// at most `VALUES_MAX`. Further braces can only be inside strings, where they allocate nothing.
-const ROOM_MAX: u64 = VALUES_MAX as u64 / 2 * OBJECT;
+/// requests. Such bodies of all concurrent requests together weigh as much as the smallest budget.
+const FREE: u64 = 16 * 1024;
 
 /// The remaining budget; clones share it.
 #[derive(Clone, Debug)]
@@ -53,14 +40,14 @@ struct Permits {
     of_all: Option<OwnedSemaphorePermit>,
     /// `None` for a call that needs no key.
     of_tenant: Option<Share<TenantId>>,
+    /// The weight of the body, and that of the values which are built from it.
+    body: u64,
+    built: u64,
 }
 
-/// The estimated memory cost of the part of a body read so far.
+/// The weight of the part of a body read so far.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Weight {
-    bytes: u64,
-    room: u64,
-}
+pub(crate) struct Weight(u64);
 
 // === impl Budget ===
 
@@ -78,6 +65,8 @@ impl Budget {
     pub(crate) fn open(&self, tenant: Option<&TenantId>) -> Reservation {
         let held = Permits {
             of_all: None,
+            body: 0,
+            built: 0,
             of_tenant: tenant.map(|tenant| self.of_tenants.open(tenant)),
         };
         Reservation {
@@ -96,9 +85,38 @@ impl Reservation {
     /// `node.busy`, when the tenant's share or the whole budget is used up.
     pub(crate) fn grow_to(&self, weight: Weight) -> Result<(), Problem> {
         let mut held = self.held();
+        self.cover(&mut held, weight.0, 0)
+    }
+
+    /// Grows the reservation by the weight of values that are built from the body.
+    ///
+    /// # Errors
+    /// As [`Reservation::grow_to`].
+    pub(crate) fn add_built(&self, weight: u64) -> Result<(), Problem> {
+        let mut held = self.held();
+        self.cover(&mut held, 0, weight)
+    }
+
+    /// Returns the weight so far, which also tells how much work the request is.
+    pub(crate) fn weight(&self) -> usize {
+        let held = self.held();
+        usize::try_from(held.body + held.built).unwrap_or(usize::MAX)
+    }
+
+    fn cover(&self, held: &mut Permits, body: u64, more_built: u64) -> Result<(), Problem> {
+        let body = body.max(held.body);
+        let built = held.built + more_built;
+        // Without the cap, a request within all limits could be told for ever to try again.
+        self.take(held, (body + built).min(REQUEST_WEIGHT_MAX).max(body))?;
+        held.body = body;
+        held.built = built;
+        Ok(())
+    }
+
+    fn take(&self, held: &mut Permits, weight: u64) -> Result<(), Problem> {
         let has = held.of_all.as_ref();
         let has = has.map_or(0, OwnedSemaphorePermit::num_permits) as u64;
-        let wanted = weight.total().saturating_sub(FREE).saturating_sub(has);
+        let wanted = weight.saturating_sub(FREE).saturating_sub(has);
         if wanted == 0 {
             return Ok(());
         }
@@ -128,6 +146,8 @@ impl Reservation {
     pub(crate) fn release(&self) {
         let mut held = self.held();
         held.of_all = None;
+        held.body = 0;
+        held.built = 0;
         if let Some(of_tenant) = &mut held.of_tenant {
             of_tenant.release();
         }
@@ -143,36 +163,7 @@ impl Reservation {
 impl Weight {
     /// Adds raw bytes.
     pub(crate) fn of_bytes(self, more: &[u8]) -> Self {
-        Self {
-            bytes: self.bytes.saturating_add(more.len() as u64),
-            ..self
-        }
-    }
-
-    /// Adds text that is or contains JSON.
-    pub(crate) fn of_json(self, more: &[u8]) -> Self {
-        let room = more.iter().map(|byte| match byte {
-            b'{' => OBJECT,
-            b'[' => LIST,
-            _ => 0,
-        });
-        Self {
-            room: self.room.saturating_add(room.sum()),
-            ..self.of_bytes(more)
-        }
-    }
-
-    /// Adds `count` fields of a gRPC message.
-    pub(crate) fn with_fields(self, count: u32) -> Self {
-        let room = u64::from(count) * FIELD;
-        Self {
-            room: self.room.saturating_add(room),
-            ..self
-        }
-    }
-
-    fn total(self) -> u64 {
-        self.bytes.saturating_add(self.room.min(ROOM_MAX))
+        Self(self.0.saturating_add(more.len() as u64))
     }
 }
 
@@ -181,15 +172,12 @@ mod tests {
     //! The tenants' shares of the budget, and the weights of bodies.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
 
-    use crate::limits::{JSON_IN_FLIGHT_MAX, JSON_MAX};
+    use crate::limits::{JSON_IN_FLIGHT_MAX, JSON_MAX, json_in_flight_within};
 
     use super::*;
 
     fn bytes(count: u64) -> Weight {
-        Weight {
-            bytes: count,
-            room: 0,
-        }
+        Weight(count)
     }
 
     #[test]
@@ -218,19 +206,14 @@ mod tests {
     }
 
     #[test]
-    fn an_object_weighs_what_it_takes_and_the_heaviest_document_fits_into_a_tenants_half() {
-        let weight = |text: &str| Weight::default().of_json(text.as_bytes()).total();
-        assert_eq!(weight("\"text\""), 6);
-        // 632 bytes for the entry, and 32 for the object itself.
-        assert!(weight("{\"\":0},") * 16 >= 632 + 32);
-        assert!(weight("[0],") * 16 >= 128 + 32);
-        let braces = "{".repeat(1 << 20);
-        let heaviest = (0..JSON_MAX >> 20).fold(Weight::default(), |weight, _| {
-            weight.of_json(braces.as_bytes())
-        });
-        assert_eq!(heaviest.total(), JSON_MAX + ROOM_MAX);
-        let budget = Budget::new(JSON_IN_FLIGHT_MAX);
+    fn the_budget_follows_the_memory_and_the_heaviest_request_always_fits_a_tenants_half() {
+        let budgets = [0, 128 << 20, 192 << 20, 1 << 40].map(json_in_flight_within);
+        assert_eq!(budgets, [32 << 20, 32 << 20, 48 << 20, JSON_IN_FLIGHT_MAX]);
+        let budget = Budget::new(budgets[0]);
         let tenant = "tenant".parse().unwrap();
-        budget.open(Some(&tenant)).grow_to(heaviest).unwrap();
+        let heaviest = budget.open(Some(&tenant));
+        heaviest.grow_to(bytes(JSON_MAX)).unwrap();
+        heaviest.add_built(1 << 30).unwrap();
+        assert!(budget.open(Some(&tenant)).grow_to(bytes(1 << 20)).is_err());
     }
 }

@@ -9,10 +9,31 @@ pub const COMPONENT_MAX: u64 = 8 * 1024 * 1024;
 /// Bytes of a JSON body: 65,536 leaves of a Merkle tree take 4.5 MB.
 pub const JSON_MAX: u64 = 8 * 1024 * 1024;
 
+/// Values and keys of a body outside its inputs, which are the only ones that are built in memory. They take 29 MB,
+/// and allow [`PUBLIC_VALUES_MAX`] in a proof file and as many expected ones.
+pub const BUILT_VALUES_MAX: u32 = 600_000;
+
+/// Values of the public inputs in one request: those of the largest circuit, for a full batch or for one proof of the
+/// most inputs. Each grows to 67 bytes on its way to the leader.
+pub const PUBLIC_VALUES_MAX: usize = 64 * 4096;
+
+/// Bytes of memory for each byte of a body: the body, its canonical text, the message to the leader, and gRPC's buffer.
+const MEMORY_PER_BODY_BYTE: u64 = 4;
+
+/// The most that one request takes of the budget for bodies: the largest body, and as much again for its values.
+pub const REQUEST_WEIGHT_MAX: u64 = 2 * JSON_MAX;
+
 /// Total bytes of the bodies being read or processed: eight of the largest, four for one tenant.
 /// Further bodies are refused with `node.busy`, not queued, because a waiting request holds a
 /// connection.
 pub const JSON_IN_FLIGHT_MAX: u64 = 64 * 1024 * 1024;
+
+/// Returns the budget for bodies that fits into so many bytes of memory. However little that is, the heaviest request
+/// fits into a tenant's half.
+#[must_use]
+pub fn json_in_flight_within(memory_bytes: u64) -> u64 {
+    (memory_bytes / MEMORY_PER_BODY_BYTE).clamp(2 * REQUEST_WEIGHT_MAX, JSON_IN_FLIGHT_MAX)
+}
 
 /// The longest that a request waits for a result. HAProxy as packaged times out at 50 s, and returns its own
 /// 504.
@@ -164,6 +185,9 @@ pub const MESSAGE_MAX: u64 = 4 * 1024 * 1024 + 5;
 /// by name than any circuit has. An empty message in a list takes two bytes on the wire and seventy times
 /// that in memory.
 pub const MESSAGE_FIELDS_MAX: u32 = 1_000;
+
+/// Fields of a gRPC message with those of its nested messages: [`PUBLIC_VALUES_MAX`], and their names.
+pub const NESTED_FIELDS_MAX: u32 = 300_000;
 
 /// Bytes of a message that needs no key (health, reflection): the name of a service or symbol.
 pub const OPEN_MESSAGE_MAX: u64 = 16 * 1024;

@@ -8,24 +8,26 @@ use aureole_api::{
     rest::{PRIORITY_MAX, Task, TaskRequest, Timestamp},
 };
 use aureole_ledger::{Priority, TaskId};
-use aureole_verbs::{Caller, GetTask, Perform, SubmitTask, Target, Verb};
+use aureole_verbs::{Caller, GetTask, Input, Perform, SubmitTask, Target, Verb, canonical_params};
+use serde_json::Value;
 
 use crate::{Platform, budget::Reservation, shared::Shared};
 
-/// Validates a request and converts it into a submission.
+/// Validates a request and converts it into a submission of `input`.
 ///
 /// # Errors
-/// `task.target`, `task.priority` or `request.id`, with the path.
+/// `task.target`, `task.priority`, `request.id` or `params.too_large`, with the path.
 pub(crate) fn submission(
     asked: TaskRequest,
+    input: Input,
     idempotency_key: Option<String>,
 ) -> Result<SubmitTask, Problem> {
     Ok(SubmitTask {
         task: fresh_id(TaskId::from_bytes)?,
         priority: priority(asked.priority)?,
         deadline: asked.deadline.map(Timestamp::millis),
-        target: target(&asked)?,
-        input: asked.input,
+        target: target(asked)?,
+        input,
         idempotency_key,
     })
 }
@@ -74,6 +76,12 @@ where
     }
 }
 
+/// Refuses parameters that are too large, as the leader would, before the relay copies them.
+pub(crate) fn within_limit(params: Option<Value>) -> Result<Option<Value>, Problem> {
+    params.as_ref().map(canonical_params).transpose()?;
+    Ok(params)
+}
+
 fn priority(asked: Option<u8>) -> Result<Priority, Problem> {
     let Some(level) = asked else {
         return Ok(Priority::DEFAULT);
@@ -84,11 +92,11 @@ fn priority(asked: Option<u8>) -> Result<Priority, Problem> {
     })
 }
 
-fn target(asked: &TaskRequest) -> Result<Target, Problem> {
-    match (&asked.circuit, &asked.plugin, &asked.params) {
+fn target(asked: TaskRequest) -> Result<Target, Problem> {
+    match (asked.circuit, asked.plugin, asked.params) {
         (None, Some(plugin), params) => Ok(Target::Plugin {
-            plugin: plugin.clone(),
-            params: params.clone(),
+            plugin,
+            params: within_limit(params)?,
         }),
         (Some(circuit), None, None) => {
             let form = "a circuit is cir_ and 32 lower-case hex digits";

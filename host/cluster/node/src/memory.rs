@@ -1,4 +1,4 @@
-//! How much memory there is for proofs.
+//! How much memory there is for proofs, and for the bodies of requests.
 
 use aureole_worker_engine::memory_bytes;
 
@@ -17,6 +17,14 @@ pub(crate) fn of_provers(config: &Config) -> u64 {
     match config.worker.memory_bytes {
         0 => less_others(memory_bytes()),
         given => given,
+    }
+}
+
+/// Returns the memory for the bodies of requests in bytes. A process that is only a gateway needs little else.
+pub(crate) fn of_bodies(config: &Config) -> u64 {
+    match config.roles.len() {
+        1 => memory_bytes() / 2,
+        _ => memory_bytes() / OTHERS_PART,
     }
 }
 

@@ -16,6 +16,7 @@
 
 mod auth_cache;
 mod circuit_files;
+mod error;
 mod probe;
 mod remote;
 mod retries;
@@ -46,6 +47,7 @@ pub(crate) use service::DeskService;
 pub(crate) use tokens::{Grants, TenantRule, Tokens};
 pub(crate) use verifying::GatewayVerifier;
 
+use self::error::RelayError;
 use self::probe::LeaderProbe;
 use self::remote::Remote;
 use self::retries::{Retries, Wait, travel_time};
@@ -56,15 +58,6 @@ use crate::first_party::{Pending, list_unprepared};
 use crate::health;
 use crate::hot::TaskCache;
 use crate::tls::Transport;
-
-/// Why one try failed.
-#[derive(Debug)]
-pub(crate) enum RelayError {
-    /// The leader refused the request, as any other leader would.
-    Problem(Problem),
-    /// No leader was reached, or the leader changed while the verb ran.
-    NoLeader(String),
-}
 
 /// The desk and the coordinator of this process.
 #[derive(Clone)]
@@ -166,11 +159,10 @@ impl Relay {
             }
             let lost = match self.once(by, again, retries.begin()).await {
                 Ok(answer) => return Ok(answer),
-                Err(RelayError::Problem(problem)) if !problem.is(codes::node::NO_LEADER) => {
-                    return Err(problem);
-                }
-                Err(RelayError::Problem(problem)) => problem.detail().to_owned(),
-                Err(RelayError::NoLeader(reason)) => reason,
+                Err(error) => match error.final_answer() {
+                    Some(problem) => return Err(problem),
+                    None => error.to_string(),
+                },
             };
             tracing::debug!(reason = lost, "no answer from a leader");
             if !retries.pause().await {
@@ -236,20 +228,20 @@ impl Relay {
                 return self.remote.perform(&search.next(), by, &verb, left).await;
             }
             let reason = "the cluster has no leader at the moment";
-            return Err(RelayError::NoLeader(reason.to_owned()));
+            return Err(RelayError::NotLeader(reason.to_owned()));
         };
         let id = leads.id;
         let work = async {
             if id != local.member {
                 let address = &leads.address;
                 let answer = self.remote.perform(address, by, &verb, left).await;
-                if let Err(RelayError::NoLeader(_)) = answer {
+                if let Err(RelayError::Unreachable { .. }) = answer {
                     local.coordinator.note_unreachable(address);
                 }
                 return answer;
             }
             let done = tokio::time::timeout(left, local.perform(by, verb)).await;
-            done.unwrap_or_else(|_| Err(RelayError::NoLeader("no answer in time".to_owned())))
+            done.unwrap_or(Err(RelayError::TimedOut))
         };
         // A former leader may never answer, so stop waiting when the leader changes.
         let another = async {
@@ -262,7 +254,7 @@ impl Relay {
         tokio::select! {
             biased;
             answer = work => answer,
-            () = another => Err(RelayError::NoLeader("the leader changed".to_owned())),
+            () = another => Err(RelayError::NotLeader("the leader changed".to_owned())),
         }
     }
 }
@@ -337,10 +329,10 @@ impl Local {
         if let Some(caller) = by.caller() {
             self.desk
                 .recheck_caller(caller)
-                .map_err(RelayError::Problem)?;
+                .map_err(RelayError::Refused)?;
         }
         let done = aureole_verbs::perform(&self.desk, by, verb).await;
-        done.map_err(RelayError::Problem)
+        done.map_err(RelayError::Refused)
     }
 
     /// Confirms that this member is the leader and has applied everything committed so far.
@@ -348,7 +340,7 @@ impl Local {
         self.coordinator
             .linearizable()
             .await
-            .map_err(|error| RelayError::NoLeader(error.to_string()))
+            .map_err(|error| RelayError::NotLeader(error.to_string()))
     }
 }
 

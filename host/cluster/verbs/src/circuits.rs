@@ -4,15 +4,45 @@ use std::fmt;
 use std::time::Duration;
 
 use aureole_api::rest::{CheckReport, Circuit, Contract, Drawing, PluginRef};
+use aureole_api::{Problem, codes};
 use aureole_ledger::CircuitId;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::{
-    Blob, LONG, Roles, Verb,
+    Blob, Input, LONG, Roles, Verb,
     caller::{READERS, USERS},
     wire::millis,
 };
+
+/// Parameters are a few numbers and choices.
+const PARAMS_BYTES_MAX: usize = 64 << 10;
+
+/// Further bytes for the strings at their top level, such as a program that the plugin interprets. Unlike lists and
+/// objects, a string does not grow when it is parsed.
+const PARAMS_TEXT_BYTES_MAX: usize = 800 << 10;
+
+/// Writes parameters as they are stored.
+///
+/// # Errors
+/// When they are too large.
+pub fn canonical_params(params: &Value) -> Result<String, Problem> {
+    let canonical = params.to_string();
+    let members = params.as_object().into_iter().flatten();
+    let texts: usize = members.filter_map(|(_, it)| Some(it.as_str()?.len())).sum();
+    let limit = PARAMS_BYTES_MAX + texts.min(PARAMS_TEXT_BYTES_MAX);
+    if canonical.len() > limit {
+        return Err(Problem::new(
+            codes::circuit::PARAMS_TOO_LARGE,
+            format!(
+                "params have {} bytes, the limit is {limit}",
+                canonical.len()
+            ),
+        )
+        .at("/params"));
+    }
+    Ok(canonical)
+}
 
 /// Registers a plugin's circuit. Answers as soon as the registration is durable, so the circuit may
 /// still be [`Preparing`](aureole_api::rest::CircuitState::Preparing).
@@ -71,7 +101,7 @@ pub struct CheckInput {
     /// The circuit.
     pub circuit: CircuitId,
     /// The input.
-    pub input: Value,
+    pub input: Input,
     /// Whether the report shows the values of cells.
     pub reveal: bool,
 }

@@ -13,6 +13,7 @@ mod circuits;
 mod condition;
 mod downloads;
 mod gateway;
+mod input;
 mod key;
 mod keys;
 mod plugins;
@@ -28,12 +29,15 @@ mod workers;
 
 pub use answer::{Answer, Blob, WireAnswer};
 pub use caller::{Caller, Credential, Gateway, Principal, Roles, unauthenticated};
-pub use circuits::{CheckInput, DownloadCircuit, DrawCircuit, GetCircuit, GetContract, PutCircuit};
+pub use circuits::{
+    CheckInput, DownloadCircuit, DrawCircuit, GetCircuit, GetContract, PutCircuit, canonical_params,
+};
 pub use condition::{Condition, entity_tag};
 pub use downloads::{DescribeSetup, DownloadComponent, DownloadSetup};
 pub use gateway::{
     Authenticate, Availability, GetChecks, KeepCeremony, KeepParams, WantMidnightParams,
 };
+pub use input::Input;
 pub use key::{ApiKey, KeyHash, KeyHashError};
 pub use keys::{
     GetCircuitKey, GetVerifyingKey, ListVerifyingKeys, PublishVerifyingKey, RevokeVerifyingKey,
@@ -100,7 +104,7 @@ pub trait Verb<By = Caller>: Clone + Serialize + Send + Sync + 'static {
     }
 
     /// Returns the input of a submission, which the leader must pass on to the other members.
-    fn input(&self) -> Option<&serde_json::Value> {
+    fn input(&self) -> Option<&Input> {
         None
     }
 

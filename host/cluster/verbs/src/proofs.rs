@@ -200,15 +200,21 @@ impl Verb for ReadLog {
 mod elements {
     use std::collections::BTreeMap;
 
-    use serde::{Deserialize as _, Deserializer, Serializer, de::Error as _};
+    use serde::{Deserialize as _, Deserializer, Serialize, Serializer, de::Error as _};
 
     type Elements = BTreeMap<String, Vec<[u8; 32]>>;
 
     pub(super) fn serialize<S: Serializer>(given: &Elements, to: S) -> Result<S::Ok, S::Error> {
-        let texts = |elements: &Vec<[u8; 32]>| -> Vec<String> {
-            elements.iter().map(hex::encode).collect()
-        };
-        to.collect_map(given.iter().map(|(name, each)| (name, texts(each))))
+        to.collect_map(given.iter().map(|(name, each)| (name, InHex(each))))
+    }
+
+    /// Writes one element at a time, so that a long list is not in memory twice.
+    struct InHex<'a>(&'a [[u8; 32]]);
+
+    impl Serialize for InHex<'_> {
+        fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+            to.collect_seq(self.0.iter().map(hex::encode))
+        }
     }
 
     pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Elements, D::Error> {

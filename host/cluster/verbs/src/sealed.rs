@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use zeroize::Zeroize as _;
 
-use crate::{Blob, LONG, Roles, SubmitTask, Verb, caller::USERS};
+use crate::{Blob, Input, LONG, Roles, SubmitTask, Verb, caller::USERS};
 
 /// The key of a task's input and sealed result. It is wiped when dropped.
 #[derive(Clone, Serialize, Deserialize)]
@@ -42,7 +42,7 @@ pub struct RunPlugin {
     /// Its parameters.
     pub params: Value,
     /// The private input.
-    pub input: Value,
+    pub input: Input,
 }
 
 impl Drop for TaskKey {
@@ -68,7 +68,7 @@ impl Verb for SubmitSealed {
     const NAME: &'static str = "submit_sealed";
     const ROLES: Roles = USERS;
 
-    fn input(&self) -> Option<&Value> {
+    fn input(&self) -> Option<&Input> {
         self.submission.input()
     }
 }

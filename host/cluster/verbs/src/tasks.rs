@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
 use crate::{
-    Blob, Condition, Roles, Verb,
+    Blob, Condition, Input, Roles, Verb,
     caller::{READERS, USERS},
     wire::millis,
 };
@@ -29,7 +29,7 @@ pub struct SubmitTask {
     /// The circuit to prove.
     pub target: Target,
     /// The input, up to the gateway's limit for a body.
-    pub input: Value,
+    pub input: Input,
     /// The task's priority.
     pub priority: Priority,
     /// The time at which the task fails if it is not done, in milliseconds since the epoch. A time
@@ -160,7 +160,7 @@ struct WireSubmission<'a> {
     circuit: Option<CircuitId>,
     plugin: Option<Cow<'a, PluginRef>>,
     params: Option<Cow<'a, Value>>,
-    input: Cow<'a, Value>,
+    input: Input,
     priority: Priority,
     deadline: Option<Millis>,
     idempotency_key: Option<Cow<'a, str>>,
@@ -176,7 +176,7 @@ impl Verb for SubmitTask {
     const NAME: &'static str = "submit";
     const ROLES: Roles = USERS;
 
-    fn input(&self) -> Option<&Value> {
+    fn input(&self) -> Option<&Input> {
         Some(&self.input)
     }
 
@@ -199,7 +199,7 @@ impl Serialize for SubmitTask {
             circuit,
             plugin: plugin.map(Cow::Borrowed),
             params: params.map(Cow::Borrowed),
-            input: Cow::Borrowed(&self.input),
+            input: self.input.clone(),
             priority: self.priority,
             deadline: self.deadline,
             idempotency_key: self.idempotency_key.as_deref().map(Cow::Borrowed),
@@ -224,7 +224,7 @@ impl TryFrom<WireSubmission<'_>> for SubmitTask {
         Ok(Self {
             task: sent.task,
             target,
-            input: sent.input.into_owned(),
+            input: sent.input,
             priority: sent.priority,
             deadline: sent.deadline,
             idempotency_key: sent.idempotency_key.map(Cow::into_owned),

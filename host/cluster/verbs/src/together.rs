@@ -5,7 +5,7 @@ use aureole_api::rest::{Circuit, Task};
 use aureole_ledger::CircuitId;
 use serde::{Deserialize, Serialize};
 
-use crate::{Roles, SubmitTask, Verb, caller::USERS};
+use crate::{Input, Roles, SubmitTask, Verb, caller::USERS};
 
 /// As [`SubmitTask`], whose `input` is a list here: one proof covers all its inputs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -26,7 +26,7 @@ impl Verb for SubmitTogether {
     const NAME: &'static str = "submit_together";
     const ROLES: Roles = USERS;
 
-    fn input(&self) -> Option<&serde_json::Value> {
+    fn input(&self) -> Option<&Input> {
         self.0.input()
     }
 }

@@ -2,9 +2,13 @@
 //!
 //! The schema comes from an untrusted plugin, so it may not refer to the network or to files, and
 //! its patterns run on a linear-time engine. An error message never contains the rejected value.
+//!
+//! A check has no limit of its own on time or memory. A server asks [`Cost`] whether it may run one in its own process.
 
+mod cost;
 mod elements;
 mod first_error;
+mod text;
 mod words;
 
 use std::sync::Arc;
@@ -12,6 +16,8 @@ use std::sync::Arc;
 use aureole_ir::{ELEMENT_PATTERN, parse_element};
 use jsonschema::{PatternOptions, ValidationError, Validator, error::ValidationErrorKind};
 use serde_json::Value;
+
+pub use self::cost::Cost;
 
 /// Largest compiled size of one pattern; a schema of plain field patterns needs a hundredth.
 const PATTERN_BYTES_MAX: usize = 1 << 20;

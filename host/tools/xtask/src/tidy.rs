@@ -155,6 +155,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "ledger",
             "runtime",
             "prover",
+            "schema",
             "store",
             "telemetry",
         ],

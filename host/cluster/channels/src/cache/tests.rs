@@ -122,3 +122,28 @@ async fn a_caller_names_the_address_that_does_not_answer_until_it_does() {
     call(&leader, LONG).await.unwrap();
     assert_eq!(call(&other, LONG).await.unwrap(), "");
 }
+
+#[tokio::test]
+async fn a_request_that_is_dropped_or_runs_out_of_time_names_no_address() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let working = listener.local_addr().unwrap();
+    let never = tower::service_fn(|_: Request<Body>| {
+        std::future::pending::<Result<Response<Body>, Infallible>>()
+    });
+    tokio::spawn(Server::builder().serve_with_incoming(never, TcpIncoming::from(listener)));
+    let channels = Channels::for_requests(moved(working, working).dial);
+    let leader = channels.to(NAME).unwrap();
+    assert_eq!(call(&leader, SILENCE_MAX * 11 / 10).await, None);
+    let mut brief = tonic::Request::new(v1::HelloRequest::default());
+    brief.set_timeout(Duration::from_millis(20));
+    RaftClient::new(leader).hello(brief).await.unwrap_err();
+    assert!(lock(&channels.failed).is_empty());
+
+    // The port stays taken, and refuses connections.
+    let closed = tokio::net::TcpSocket::new_v4().unwrap();
+    closed.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    let closed = closed.local_addr().unwrap();
+    let channels = Channels::for_requests(moved(closed, closed).dial);
+    call(&channels.to(NAME).unwrap(), LONG).await.unwrap();
+    assert!(lock(&channels.failed).contains_key(NAME));
+}

@@ -136,6 +136,7 @@ pub(super) fn limit(start: &Start) -> Result<(), String> {
     // A plugin's memory has a limit of its own, and reserves far more addresses than it may use.
     let reserved = match start.role {
         Role::Sandbox { .. } => aureole_runtime::MEMORY_RESERVATION,
+        Role::Schema => crate::limits::SCHEMA_PROGRAM_ADDRESSES,
         _ => 0,
     };
     let addresses = start.memory_bytes.saturating_add(reserved);
@@ -144,6 +145,17 @@ pub(super) fn limit(start: &Start) -> Result<(), String> {
         lower(Resource::As, addresses, addresses)?;
     }
     Ok(())
+}
+
+/// Has the system end this process once it has used this much more processor time, rounded up to a whole second.
+pub(super) fn allow_processor_time(more: Duration) -> Result<(), String> {
+    let until = crate::processor_time::of_this_process() + more;
+    // The hard limit stays, because a process cannot raise it again for its next request.
+    let maximum = getrlimit(Resource::Cpu).maximum;
+    let seconds = (until.as_secs() + 1).min(maximum.unwrap_or(u64::MAX));
+    let current = Some(seconds);
+    setrlimit(Resource::Cpu, Rlimit { current, maximum })
+        .map_err(|error| format!("the limit on processor time could not be set: {error}"))
 }
 
 fn lower(resource: Resource, soft: u64, hard: u64) -> Result<(), String> {

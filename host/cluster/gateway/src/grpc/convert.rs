@@ -8,7 +8,6 @@ use std::{collections::HashMap, fmt, sync::LazyLock};
 use aureole_api::{
     Problem,
     codes::{circuit, json, node, request},
-    json::read,
     public::DESCRIPTORS,
     rest::PluginRef,
 };
@@ -21,7 +20,7 @@ use prost_reflect::{
 use serde_json::{Map, Value as Json};
 
 use super::fields;
-use crate::budget::Reservation;
+use crate::{budget::Reservation, json::Meter};
 
 /// Fields with another name in REST.
 const NAMES: [(&str, &str); 3] = [
@@ -136,36 +135,39 @@ pub(super) fn text(field: &FieldDescriptor, value: Value) -> Result<Option<Strin
 }
 
 /// A field of a body.
-pub(super) fn json(field: &FieldDescriptor, value: Value) -> Result<Json, Problem> {
+pub(super) fn json(field: &FieldDescriptor, value: Value, meter: &Meter) -> Result<Json, Problem> {
     let json: Result<Json, Problem> = match value {
         Value::List(items) => {
             let items = items.into_iter().enumerate();
             let items = items.map(|(index, item)| match item {
-                Value::Message(item) => object(item).map_err(|problem| under(index, problem)),
-                item if field.name() == "inputs" => {
-                    one(field, item).map_err(|problem| under(index, problem))
+                Value::Message(item) => {
+                    object(item, meter).map_err(|problem| under(index, problem))
                 }
-                item => one(field, item),
+                item if field.name() == "inputs" => {
+                    one(field, item, meter).map_err(|problem| under(index, problem))
+                }
+                item => one(field, item, meter),
             });
             items.collect()
         }
         Value::Map(entries) => {
             let entries = entries.into_iter().map(|(name, value)| {
                 let name = name.as_str().unwrap_or_default().to_owned();
-                Ok((name, one(field, value)?))
+                Ok((name, one(field, value, meter)?))
             });
             entries.collect()
         }
-        value => one(field, value),
+        value => one(field, value, meter),
     };
     json.map_err(|problem| under(field.name(), problem))
 }
 
 /// A value that is neither a list nor a map.
-fn one(field: &FieldDescriptor, value: Value) -> Result<Json, Problem> {
+fn one(field: &FieldDescriptor, value: Value, meter: &Meter) -> Result<Json, Problem> {
     Ok(match value {
         Value::String(text) if JSON_TEXTS.contains(&field.name()) => {
-            let value = read(text.as_bytes())?;
+            let is_input = matches!(field.name(), "input" | "inputs");
+            let value = meter.read(text.as_bytes(), is_input.then_some(&[]))?;
             // REST takes null for the defaults. A message leaves the field out for them.
             if value.is_null() && field.name() == "params" {
                 let detail = "the parameters are null; leave the field out to get the defaults";
@@ -188,13 +190,13 @@ fn one(field: &FieldDescriptor, value: Value) -> Result<Json, Problem> {
         Value::U64(number) => number.into(),
         Value::Bytes(bytes) => BASE64_STANDARD.encode(bytes).into(),
         Value::EnumNumber(number) => enum_name(field, number)?.into(),
-        Value::Message(message) => object(message)?,
+        Value::Message(message) => object(message, meter)?,
         _ => return Err(unfit(field)),
     })
 }
 
 /// A message inside a body.
-fn object(mut message: DynamicMessage) -> Result<Json, Problem> {
+fn object(mut message: DynamicMessage, meter: &Meter) -> Result<Json, Problem> {
     let kind = message.descriptor();
     let mut object = Map::new();
     for field in kind.fields() {
@@ -205,7 +207,7 @@ fn object(mut message: DynamicMessage) -> Result<Json, Problem> {
             let detail = "an item of a batch must not have its own idempotency_key or wait";
             return Err(Problem::new(request::BATCH, detail));
         }
-        let value = json(&field, value)?;
+        let value = json(&field, value, meter)?;
         if kind.name() == ELEMENTS {
             return Ok(value);
         }

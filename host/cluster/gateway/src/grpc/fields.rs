@@ -3,16 +3,19 @@
 //! An empty message or string in a list takes two bytes on the wire and about fifty in memory. With
 //! only a byte limit, a call could use many times that limit in memory.
 
-use aureole_api::{Problem, codes::request, json::VALUES_MAX};
+use aureole_api::{Problem, codes::request};
 use prost_reflect::{
     Kind, MessageDescriptor,
     prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field},
 };
 
 use crate::{
-    budget::{Reservation, Weight},
-    limits::MESSAGE_FIELDS_MAX,
+    budget::Reservation,
+    limits::{MESSAGE_FIELDS_MAX, NESTED_FIELDS_MAX},
 };
+
+/// An empty string in a list takes 144 bytes of memory until the handler has converted it.
+const FIELD_WEIGHT: u64 = 36;
 
 /// Refuses a message with too many fields. Otherwise reserves memory for them.
 pub(super) fn check(
@@ -23,11 +26,11 @@ pub(super) fn check(
     let (own, all) = count(kind, message);
     let (count, max) = match own > MESSAGE_FIELDS_MAX {
         true => (own, MESSAGE_FIELDS_MAX),
-        false => (all, VALUES_MAX),
+        false => (all, NESTED_FIELDS_MAX),
     };
     if count <= max {
-        let weight = Weight::default().of_json(message).with_fields(all);
-        return reservation.map_or(Ok(()), |reservation| reservation.grow_to(weight));
+        let weight = u64::from(all) * FIELD_WEIGHT;
+        return reservation.map_or(Ok(()), |reservation| reservation.add_built(weight));
     }
     let detail = format!("the message has {count} fields; the limit is {max}");
     Err(Problem::new(request::BATCH, detail))
@@ -82,7 +85,7 @@ mod tests {
         check_batch(most, 1).unwrap();
         assert!(check_batch(most + 1, 1).unwrap_err().is(request::BATCH));
         // A proof is a field, and has a map entry, its elements and their texts.
-        let texts = VALUES_MAX as usize / 10 - 3;
+        let texts = NESTED_FIELDS_MAX as usize / 10 - 3;
         check_batch(10, texts).unwrap();
         assert!(check_batch(10, texts + 1).unwrap_err().is(request::BATCH));
     }

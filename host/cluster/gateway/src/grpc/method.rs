@@ -224,6 +224,7 @@ impl Rpc {
                 .path
                 .push(Segment::of_field(field.name(), text.unwrap_or_default()));
         }
+        let meter = json::Meter::new(extensions.get().cloned());
         let (mut key, mut body) = (None, Map::new());
         for field in kind.fields() {
             let name = convert::name(&field);
@@ -241,7 +242,7 @@ impl Rpc {
                     .query
                     .extend(text.map(|text| (name.to_owned(), text.into())));
             } else {
-                body.insert(name.to_owned(), convert::json(&field, value)?);
+                body.insert(name.to_owned(), convert::json(&field, value, &meter)?);
             }
         }
         // In REST, `sharing` is the whole body.

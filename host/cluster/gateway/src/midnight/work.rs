@@ -62,7 +62,7 @@ impl Work {
         let run = RunPlugin {
             plugin,
             params,
-            input,
+            input: input.into(),
         };
         let answer = self.retrying(run, &self.shared.stopping).await?;
         let words = answer.bytes.as_chunks().0.iter().step_by(4);
@@ -90,7 +90,7 @@ impl Work {
                 plugin: self.settings.plugin.clone(),
                 params: Some(params),
             },
-            input,
+            input: input.into(),
             priority: Priority::DEFAULT,
             deadline: Some(millis(SystemTime::now() + MIDNIGHT_TASK_MAX)),
             idempotency_key: None,

@@ -16,12 +16,16 @@ use super::proofs::check_size;
 use crate::{
     Caller,
     answer::Answer,
-    body::read_json,
+    body::read_json_with,
     extract::{NoParameters, StrictQuery, batch_key},
-    json, limits,
+    json::{self, Step},
+    limits,
     shared::Shared,
     submission::submission,
 };
+
+/// Where a batch has its inputs.
+const INPUTS: &[Step] = &[Step::Key("tasks"), Step::Each, Step::Key("input")];
 
 /// Submits each item. A refused item does not affect the others; a malformed one fails the whole
 /// batch.
@@ -32,7 +36,7 @@ pub(super) async fn submit(
     request: Request,
 ) -> Answer {
     let key = batch_key(request.headers())?;
-    let body = read_json(&shared, request).await?;
+    let body = read_json_with(&shared, request, Some(INPUTS)).await?;
     let asked: BatchRequest = json::typed(body.value)?;
     let items = submit_all(&shared, &caller, asked.tasks, key.as_deref()).await?;
     Ok(Json(BatchReport { items }).into_response())
@@ -50,9 +54,10 @@ async fn submit_all(
     key: Option<&str>,
 ) -> Result<Vec<BatchItem>, Problem> {
     check_size(tasks.len(), BATCH_TASKS_MAX, "tasks")?;
-    let items = tasks.into_iter().enumerate().map(|(index, asked)| {
+    let items = tasks.into_iter().enumerate().map(|(index, mut asked)| {
         let key = key.map(|key| format!("{key}-{index}"));
-        submission(asked, key).map_err(|problem| with_index(problem, index))
+        let input = json::input(asked.input.take())?;
+        submission(asked, input, key).map_err(|problem| with_index(problem, index))
     });
     let items = items.collect::<Result<Vec<_>, _>>()?;
     let items = items.into_iter().enumerate();

@@ -23,10 +23,11 @@ use super::plugins::rejected;
 use crate::{
     Caller,
     answer::{self, Answer, Created},
-    body::read_json,
+    body::{read_json, read_json_with},
     extract::{NoParameters, Segment, StrictQuery, Wait, idempotency_key},
     json,
     shared::Shared,
+    submission::within_limit,
 };
 
 /// Registers a plugin's circuit and waits for its keys: 201 if it is new, 200 if it existed, 202
@@ -42,8 +43,12 @@ pub(super) async fn put(
     idempotency_key(request.headers())?;
     let body = read_json(&shared, request).await?;
     let CircuitRequest { plugin, params } = json::typed(body.value)?;
-    let put = shared.perform(&caller, PutCircuit { plugin, params });
-    registered(&shared, &caller, put.await?, wait).await
+    let params = within_limit(params)?;
+    let put = shared
+        .perform(&caller, PutCircuit { plugin, params })
+        .await?;
+    body.reservation.release();
+    registered(&shared, &caller, put, wait).await
 }
 
 /// Registers the circuit whose proofs cover several inputs of another, and answers as [`put`] does.
@@ -157,11 +162,11 @@ pub(super) async fn check(
     request: Request,
 ) -> Answer {
     let circuit = segment.circuit()?;
-    let body = read_json(&shared, request).await?;
+    let body = read_json_with(&shared, request, Some(&[json::Step::Key("input")])).await?;
     let CheckRequest { input, reveal } = json::typed(body.value)?;
     let check = CheckInput {
         circuit,
-        input,
+        input: json::input(input)?,
         reveal,
     };
     let report = shared.perform(&caller, check).await?;

@@ -7,10 +7,7 @@ use std::collections::BTreeMap;
 use aureole_api::{
     Problem,
     codes::{proof, request},
-    rest::{
-        BATCH_PROOFS_MAX, PublicInputs, VerifyBatchReport, VerifyBatchRequest, VerifyFileRequest,
-        VerifyRequest,
-    },
+    rest::{BATCH_PROOFS_MAX, PublicInputs, VerifyBatchReport, VerifyBatchRequest, VerifyRequest},
 };
 use aureole_ir::{NotationError, parse_element};
 use aureole_ledger::CircuitId;
@@ -22,15 +19,21 @@ use axum::{
     response::IntoResponse as _,
 };
 use base64::{Engine as _, prelude::BASE64_STANDARD};
+use serde::de::DeserializeOwned;
 
 use crate::{
     Caller,
     answer::Answer,
-    body::read_json,
+    body::{JsonBody, read_json},
+    budget::Reservation,
     extract::{NoParameters, Segment, StrictQuery},
     json,
+    limits::PUBLIC_VALUES_MAX,
     shared::Shared,
 };
+
+/// A public value takes 32 bytes in the verb and 67 in the message to the leader, and each is copied once.
+const PUBLIC_VALUE_WEIGHT: u64 = 50;
 
 pub(super) async fn file(
     State(shared): State<Shared>,
@@ -65,8 +68,9 @@ pub(super) async fn verify(
         let detail = "send a proof file to POST /api/v1/proofs/verify:file as `file`, with the `circuit` or `key` that you expect";
         return Err(Problem::new(aureole_api::codes::json::UNKNOWN_FIELD, detail).into());
     }
-    let asked: VerifyRequest = json::typed(body.value)?;
-    Ok(Json(shared.perform(&caller, parse(&asked)?).await?).into_response())
+    let (verb, _reservation) =
+        convert(body, |asked, reservation| parse(&asked, reservation)).await?;
+    Ok(Json(shared.perform(&caller, verb).await?).into_response())
 }
 
 /// Verifies many proofs of one circuit; each has its verdict.
@@ -77,8 +81,8 @@ pub(super) async fn verify_batch(
     request: Request,
 ) -> Answer {
     let body = read_json(&shared, request).await?;
-    let asked: VerifyBatchRequest = json::typed(body.value)?;
-    let batch = parse_batch(&asked)?;
+    let (batch, _reservation) =
+        convert(body, |asked, reservation| parse_batch(&asked, reservation)).await?;
     let verdicts = shared.perform(&caller, batch).await?;
     let valid = verdicts.iter().all(|verdict| verdict.valid);
     Ok(Json(VerifyBatchReport { valid, verdicts }).into_response())
@@ -92,14 +96,49 @@ pub(super) async fn verify_file(
     request: Request,
 ) -> Answer {
     let body = read_json(&shared, request).await?;
-    let asked: VerifyFileRequest = json::typed(body.value)?;
-    let length = asked.file.as_str().map_or(usize::MAX, str::len);
-    let verb = json::anywhere(length, move || sent_file::parse(asked)).await?;
+    let (verb, _reservation) = convert(body, sent_file::parse).await?;
     Ok(Json(shared.perform(&caller, verb).await?).into_response())
 }
 
-fn parse_batch(asked: &VerifyBatchRequest) -> Result<VerifyProofs, Problem> {
+/// Makes a verb of a body, on a blocking thread if that is large. The verb's memory stays reserved until the second
+/// value is dropped.
+async fn convert<R: DeserializeOwned + 'static, V: Send + 'static>(
+    JsonBody { value, reservation }: JsonBody,
+    parse: fn(R, &Reservation) -> Result<V, Problem>,
+) -> Result<(V, Reservation), Problem> {
+    json::anywhere(reservation.weight(), move || {
+        let verb = parse(json::typed(value)?, &reservation)?;
+        Ok((verb, reservation))
+    })
+    .await
+}
+
+/// Refuses more public values than any request needs, before they grow. Otherwise reserves memory for them.
+fn admit_values(count: usize, path: &str, reservation: &Reservation) -> Result<(), Problem> {
+    if count > PUBLIC_VALUES_MAX {
+        let detail = format!(
+            "the public inputs have {count} values, and a request may have {PUBLIC_VALUES_MAX}; send only the values \
+             that the circuit declares, or fewer proofs at a time"
+        );
+        return Err(Problem::new(proof::PUBLIC_INPUTS_LENGTH, detail).at(path));
+    }
+    reservation.add_built(count as u64 * PUBLIC_VALUE_WEIGHT)
+}
+
+fn value_count(given: &PublicInputs) -> usize {
+    given.values().map(|values| values.texts().len()).sum()
+}
+
+fn parse_batch(
+    asked: &VerifyBatchRequest,
+    reservation: &Reservation,
+) -> Result<VerifyProofs, Problem> {
     check_size(asked.proofs.len(), BATCH_PROOFS_MAX, "proofs")?;
+    let counts = asked
+        .proofs
+        .iter()
+        .map(|claim| value_count(&claim.public_inputs));
+    admit_values(counts.sum(), "/proofs", reservation)?;
     let claims = asked.proofs.iter().enumerate().map(|(index, claim)| {
         let pointer = format!("/proofs/{index}");
         Ok(Claim {
@@ -122,7 +161,12 @@ pub(super) fn check_size(count: usize, max: u32, what: &str) -> Result<(), Probl
     Err(Problem::new(request::BATCH, detail).at(format!("/{what}")))
 }
 
-fn parse(asked: &VerifyRequest) -> Result<VerifyProof, Problem> {
+fn parse(asked: &VerifyRequest, reservation: &Reservation) -> Result<VerifyProof, Problem> {
+    admit_values(
+        value_count(&asked.public_inputs),
+        "/public_inputs",
+        reservation,
+    )?;
     Ok(VerifyProof {
         circuit: circuit(&asked.circuit)?,
         claim: Claim {

@@ -21,10 +21,10 @@ use axum::{
 use crate::{
     Caller, Platform,
     answer::{self, Answer},
-    body::{JsonBody, read_json},
+    body::{JsonBody, read_json_with},
     budget::Reservation,
     extract::{NoParameters, Page, Segment, StrictQuery, Wait, idempotency_key},
-    json,
+    json::{self, Step},
     shared::Shared,
     submission::{fresh_id, submission, submit_and_wait},
 };
@@ -38,9 +38,11 @@ pub(super) async fn submit(
 ) -> Answer {
     let wait = wait.or(Duration::ZERO)?;
     let idempotency_key = idempotency_key(request.headers())?;
-    let JsonBody { value, reservation } = read_json(&shared, request).await?;
-    let asked: TaskRequest = json::typed(value)?;
-    let submission = submission(asked, idempotency_key)?;
+    let JsonBody { value, reservation } =
+        read_json_with(&shared, request, Some(&[Step::Key("input")])).await?;
+    let mut asked: TaskRequest = json::typed(value)?;
+    let input = json::input(asked.input.take())?;
+    let submission = submission(asked, input, idempotency_key)?;
     finish(&shared, &caller, submission, wait, &reservation).await
 }
 
@@ -53,18 +55,20 @@ pub(super) async fn submit_together(
 ) -> Answer {
     let wait = wait.or(Duration::ZERO)?;
     let idempotency_key = idempotency_key(request.headers())?;
-    let JsonBody { value, reservation } = read_json(&shared, request).await?;
+    let JsonBody { value, reservation } =
+        read_json_with(&shared, request, Some(&[Step::Key("inputs"), Step::Each])).await?;
     let asked: TogetherRequest = json::typed(value)?;
     together_count(asked.inputs.len())?;
+    let inputs = json::input_list(asked.inputs)?;
     let asked = TaskRequest {
         circuit: asked.circuit,
         plugin: asked.plugin,
         params: asked.params,
-        input: asked.inputs.into(),
+        input: serde_json::Value::Null,
         priority: asked.priority,
         deadline: asked.deadline,
     };
-    let submission = SubmitTogether(submission(asked, idempotency_key)?);
+    let submission = SubmitTogether(submission(asked, inputs, idempotency_key)?);
     finish(&shared, &caller, submission, wait, &reservation).await
 }
 
@@ -79,14 +83,14 @@ pub(super) async fn submit_to(
     let wait = wait.or(shared.config.wait_default)?;
     let plugin = segment.plugin()?;
     let idempotency_key = idempotency_key(request.headers())?;
-    let JsonBody { value, reservation } = read_json(&shared, request).await?;
+    let JsonBody { value, reservation } = read_json_with(&shared, request, Some(&[])).await?;
     let submission = SubmitTask {
         task: fresh_id(TaskId::from_bytes)?,
         target: Target::Plugin {
             plugin,
             params: None,
         },
-        input: value,
+        input: json::input(value)?,
         priority: Priority::DEFAULT,
         deadline: None,
         idempotency_key,

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use aureole_gateway::Config;
+use aureole_gateway::limits::{BUILT_VALUES_MAX, PUBLIC_VALUES_MAX};
 use aureole_ledger::Role;
 use tokio::io::AsyncWriteExt as _;
 
@@ -287,7 +288,7 @@ async fn a_refused_head_gets_no_invitation_to_send_the_body() {
 
 #[tokio::test]
 async fn large_bodies_over_the_budget_are_turned_away_and_small_ones_are_not() {
-    let budget = 200 * 1024;
+    let budget = 300 * 1024;
     let server = server_with(Config {
         json_in_flight_max: budget,
         ..Config::default()
@@ -312,7 +313,7 @@ async fn large_bodies_over_the_budget_are_turned_away_and_small_ones_are_not() {
 #[tokio::test]
 async fn a_tenant_with_its_half_of_the_budget_leaves_others_theirs() {
     let server = server_with(Config {
-        json_in_flight_max: 500 * 1024,
+        json_in_flight_max: 600 * 1024,
         ..Config::default()
     })
     .await;
@@ -359,7 +360,7 @@ async fn a_waiting_request_releases_its_body_budget() {
 }
 
 #[tokio::test]
-async fn a_short_body_of_many_objects_takes_what_they_take_in_memory() {
+async fn many_objects_take_their_memory_from_the_budget_unless_they_are_an_input() {
     let server = server_with(Config {
         json_in_flight_max: 400 * 1024,
         ..Config::default()
@@ -367,16 +368,60 @@ async fn a_short_body_of_many_objects_takes_what_they_take_in_memory() {
     .await;
     // Seven bytes each, and with each more than six hundred in memory.
     let objects = vec![r#"{"":0}"#; 8_000].join(",");
-    let dense = format!("{{\"plugin\":\"merkle\",\"input\":[{objects}]}}");
-    assert_eq!(server.post(TASKS, &dense).await.code(), "node.busy");
-    let plain = large("leaves", dense.len());
-    assert_eq!(server.post(TASKS, plain).await.status, 202);
+    let built = format!(r#"{{"plugin":"merkle","input":1,"params":[{objects}]}}"#);
+    assert_eq!(server.post(TASKS, built).await.code(), "node.busy");
+    let task = format!(r#"{{"plugin":"merkle","input":[{objects}]}}"#);
+    assert_eq!(server.post(TASKS, &task).await.status, 202);
+    let batch = format!(r#"{{"tasks":[{task}]}}"#);
+    assert_eq!(server.post("/api/v1/tasks:batch", batch).await.status, 200);
+    let bare = server.post("/api/v1/tasks/merkle?wait=0s", format!("[{objects}]"));
+    assert_eq!(bare.await.status, 202);
+}
+
+#[tokio::test]
+async fn what_would_grow_on_its_way_to_the_leader_is_refused_at_the_gateway() {
+    let server = server().await;
+    let circuit = format!(r#""circuit":"cir_{}""#, "0".repeat(32));
+    let values = |count| vec![r#""1""#; count].join(",");
+    let claim = |count| format!(r#""proof":"","public_inputs":{{"y":[{}]}}"#, values(count));
+    let half = claim(PUBLIC_VALUES_MAX / 2 + 1);
+    let objects = vec!["{}"; BUILT_VALUES_MAX as usize / 16].join(",");
+    for (route, body, code) in [
+        (
+            "proofs/verify",
+            format!("{{{circuit},{}}}", claim(PUBLIC_VALUES_MAX + 1)),
+            "public_inputs.length",
+        ),
+        (
+            "proofs/verify:batch",
+            format!(r#"{{{circuit},"proofs":[{{{half}}},{{{half}}}]}}"#),
+            "public_inputs.length",
+        ),
+        (
+            "proofs/verify:file",
+            format!(r#"{{{circuit},"file":"{}"}}"#, ",".repeat(700_000)),
+            "json.size",
+        ),
+        (
+            "circuits",
+            format!(r#"{{"plugin":"merkle","params":[{}]}}"#, values(20_000)),
+            "params.too_large",
+        ),
+        (
+            "tasks",
+            format!(r#"{{"plugin":"merkle","input":1,"params":[{objects}]}}"#),
+            "json.size",
+        ),
+    ] {
+        let reply = server.post(&format!("/api/v1/{route}"), body).await;
+        assert_eq!(reply.code(), code, "{route}");
+    }
 }
 
 #[tokio::test]
 async fn an_upload_takes_from_the_budget_as_it_comes() {
     let server = server_with(Config {
-        json_in_flight_max: 200 * 1024,
+        json_in_flight_max: 300 * 1024,
         ..Config::default()
     })
     .await;

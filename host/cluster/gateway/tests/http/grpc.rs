@@ -773,7 +773,7 @@ async fn a_batch_of_many_empty_items_is_refused_before_it_is_decoded() {
 #[tokio::test]
 async fn a_large_message_takes_from_the_budget_until_the_platform_has_it() {
     let server = server_with(Config {
-        json_in_flight_max: 200 * 1024,
+        json_in_flight_max: 300 * 1024,
         ..Config::default()
     })
     .await;

@@ -617,7 +617,7 @@ impl Perform<CheckInput> for FakePlatform {
         let (circuit, wait) = (check.circuit, Duration::ZERO);
         self.perform(caller, GetCircuit { circuit, wait }).await?;
         let value = check.reveal.then(|| "0x7".to_owned());
-        let satisfied = check.input.get("good").is_some();
+        let satisfied = parsed(&check.input).get("good").is_some();
         Ok(CheckReport {
             satisfied,
             code: (!satisfied).then(|| "witness.unsatisfied".to_owned()),
@@ -687,13 +687,14 @@ impl Perform<GetMe> for FakePlatform {
 #[async_trait]
 impl Perform<SubmitTask> for FakePlatform {
     async fn perform(&self, _: &Caller, submission: SubmitTask) -> Result<Task, Problem> {
-        assert!(submission.input.get("panic").is_none(), "as the test asked");
-        if submission.input.get("hold").is_some() {
+        let input = parsed(&submission.input);
+        assert!(input.get("panic").is_none(), "as the test asked");
+        if input.get("hold").is_some() {
             self.change(|facts| facts.held += 1);
             let mut facts = self.0.subscribe();
             drop(facts.wait_for(|facts| facts.let_go).await);
         }
-        if submission.input.get("refuse").is_some() {
+        if input.get("refuse").is_some() {
             let problem = Problem::new(codes::witness::INPUT_SCHEMA, "300 is over the maximum");
             return Err(problem.at("/refuse"));
         }
@@ -738,7 +739,7 @@ impl Perform<OpenProof> for FakePlatform {
 #[async_trait]
 impl Perform<RunPlugin> for FakePlatform {
     async fn perform(&self, _: &Caller, run: RunPlugin) -> Result<Blob, Problem> {
-        let numbers: &[u64] = match run.input["ask"] == "k" {
+        let numbers: &[u64] = match parsed(&run.input)["ask"] == "k" {
             true => &[14],
             false => &[0, 4, 65, (1 << 14) + 1, (1 << 32) + 1],
         };
@@ -1349,4 +1350,9 @@ impl Perform<ReplayDelivery> for FakePlatform {
             next_attempt_at: None,
         })
     }
+}
+
+/// The value of an input, which the gateway passes on as text.
+pub(crate) fn parsed(input: &Input) -> Value {
+    serde_json::from_str(input.text()).unwrap()
 }

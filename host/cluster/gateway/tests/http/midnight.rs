@@ -85,9 +85,9 @@ fn preimage(location: &str) -> Vec<u8> {
     [LISTS, b"\x1c", COMMITMENT, &string(location.as_bytes())].concat()
 }
 
-fn preimage_of(input: &Value) -> Vec<u8> {
+fn preimage_of(input: &aureole_verbs::Input) -> Vec<u8> {
     STANDARD
-        .decode(input["preimage"].as_str().unwrap())
+        .decode(crate::house::parsed(input)["preimage"].as_str().unwrap())
         .unwrap()
 }
 
@@ -163,7 +163,7 @@ async fn a_request_is_the_same_task_in_single_bytes_and_with_a_key_beyond_the_me
         assert_eq!(submission.task.is_sealed(), !keep_proofs);
         assert_eq!(
             (submission.input, submission.target),
-            (input, target("program"))
+            (input.into(), target("program"))
         );
         assert_eq!(
             last_reply(stream).await.body,
@@ -400,7 +400,7 @@ async fn all_requests_for_one_circuit_make_inputs_of_one_size() {
         .concat();
         let body = [PROVE, &preimage, &[1], &data, &binding_input].concat();
         let stream = send(&server, &body, 10_000).await;
-        sizes.push(end(&server, done).await.input.to_string().len());
+        sizes.push(end(&server, done).await.input.text().len());
         assert_eq!(last_reply(stream).await.status, 200);
     }
     assert_eq!(sizes, [sizes[0]; 4]);

@@ -149,7 +149,7 @@ async fn the_named_route_takes_the_input_itself_and_answers_the_proof() {
     let facts = server.house.0.borrow().clone();
     assert_eq!(
         facts.submissions[0].input,
-        json!({"leaves": [], "leaf_index": 0})
+        json!({"leaves": [], "leaf_index": 0}).into()
     );
 }
 
@@ -517,7 +517,7 @@ fn a_submission_does_not_show_its_input_when_it_is_logged() {
     let submission = SubmitTask {
         task: FIRST.parse().unwrap(),
         target: Target::Circuit(CIRCUIT.parse().unwrap()),
-        input: json!({"secret": "0x1234"}),
+        input: json!({"secret": "0x1234"}).into(),
         priority: Default::default(),
         deadline: None,
         idempotency_key: None,

@@ -399,6 +399,23 @@ proptest! {
     }
 
     #[test]
+    fn the_indexes_of_plugins_and_keys_find_what_a_search_of_all_records_finds(steps in steps()) {
+        let tenant = TenantId::default();
+        play(&steps, |_, _, _, after| {
+            let own = after.plugins().filter(|plugin| plugin.holders.contains_key(&tenant));
+            prop_assert!(after.held(&tenant).eq(own));
+            let visible = after.plugins().filter(|plugin| plugin.is_visible_to(&tenant));
+            prop_assert!(after.plugins_visible_to(&tenant).eq(visible));
+            let key_of = |id: &CircuitId| Some(after.ready_circuit(id)?.1.key_digest);
+            for key in after.circuits().filter_map(|circuit| key_of(&circuit.id)) {
+                let with_key = after.circuits().filter(|circuit| key_of(&circuit.id) == Some(key));
+                prop_assert!(after.circuits_with_key(key).eq(with_key));
+            }
+            Ok(())
+        })?;
+    }
+
+    #[test]
     fn a_refusal_changes_nothing(steps in steps()) {
         play(&steps, |before, _, outcome, after| {
             if matches!(outcome, Outcome::Refused(_)) {

@@ -4,6 +4,7 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
+use aureole_gateway::limits::json_in_flight_within;
 use aureole_gateway::{Limiter, MemoryLimiter, Rates};
 use aureole_store::Cache;
 use aureole_telemetry::Meters;
@@ -17,7 +18,7 @@ use crate::config::{Config, NodeRole};
 use crate::rates::SharedLimiter;
 use crate::relay::Relay;
 use crate::tls::ApiCertificate;
-use crate::{descriptors, first_party};
+use crate::{descriptors, first_party, memory};
 
 /// The listeners of a gateway, before it serves them.
 pub(super) struct Listeners {
@@ -115,6 +116,7 @@ pub(super) fn settings(
         descriptors::connections("http", listeners * ordinary.connections_max).div_ceil(listeners);
     aureole_gateway::Config {
         midnight,
+        json_in_flight_max: json_in_flight_within(memory::of_bodies(config) / u64::from(listeners)),
         connections_max: connections,
         connections_of_address_max: (connections / 2).max(1),
         trusted_proxies: config.http.trusted_proxies.clone(),

@@ -15,11 +15,14 @@ use bytes::Bytes;
 use tonic::{Response, Status};
 
 use super::RelayError;
-use crate::tls::{Transport, explain};
+use crate::tls::Transport;
 
 /// Largest message: a task with its proof, or a call with an input of 8 MiB in which every byte may
 /// be escaped.
 pub(super) const MESSAGE_BYTES_MAX: usize = 64 << 20;
+
+/// Largest request. The rest of a message is left for the verb's name and its caller.
+const REQUEST_BYTES_MAX: usize = MESSAGE_BYTES_MAX - (64 << 10);
 
 /// Bytes in one part of a stream; gRPC carries it in frames of 16 KiB.
 pub(super) const PART_BYTES: usize = 64 << 10;
@@ -56,8 +59,8 @@ impl Remote {
         let small = Transport::Pinged(Box::new(transport), KEEPALIVE, KEEPALIVE_TIMEOUT);
         Self {
             search,
-            small: Channels::new(Arc::new(small)),
-            bulk: Channels::new(Arc::new(bulk)),
+            small: Channels::for_requests(Arc::new(small)),
+            bulk: Channels::for_requests(Arc::new(bulk)),
         }
     }
 
@@ -188,28 +191,31 @@ impl Remote {
                 self.search.follow(address);
                 Ok(answer)
             }
-            Err(status) if status.message().contains(super::service::UNKNOWN_VERB) => {
-                let detail = "the leader runs an earlier version, which lacks this operation";
-                let code = aureole_api::codes::node::UPGRADING;
-                Err(RelayError::Problem(Problem::new(code, detail)))
-            }
             Err(status) => {
-                self.search.doubt(address, Redirect::of(&status));
-                let why = explain(&status).unwrap_or_else(|| status.message().to_owned());
-                Err(RelayError::NoLeader(format!("{address}: {why}")))
+                let error = RelayError::of(address, &status);
+                if error.final_answer().is_none() {
+                    self.search.doubt(address, Redirect::of(&status));
+                }
+                Err(error)
             }
         }
     }
 
     /// Returns a client for a request of so many bytes.
     fn desk(&self, address: &str, bytes: usize) -> Result<DeskClient<Channel>, RelayError> {
+        if bytes > REQUEST_BYTES_MAX {
+            return Err(RelayError::TooLarge);
+        }
         let channels = match bytes > BULK_BYTES {
             true => &self.bulk,
             false => &self.small,
         };
         let channel = channels.to(address).map_err(|error| {
             self.search.doubt(address, None);
-            RelayError::NoLeader(error.reason)
+            RelayError::Unreachable {
+                address: address.to_owned(),
+                reason: error.reason,
+            }
         })?;
         Ok(DeskClient::new(channel)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
@@ -232,13 +238,13 @@ fn answer(reply: v1::VerbReply) -> Result<WireAnswer, RelayError> {
     match reply.reply {
         Some(verb_reply::Reply::Answer(answer)) => Ok(WireAnswer::Document(answer)),
         Some(verb_reply::Reply::Problem(problem)) => Err(read_problem(&problem)),
-        None => Err(RelayError::NoLeader("an empty reply".to_owned())),
+        None => Err(RelayError::NotLeader("an empty reply".to_owned())),
     }
 }
 
 fn read_problem(problem: &[u8]) -> RelayError {
     match serde_json::from_slice::<Problem>(problem) {
-        Ok(problem) => RelayError::Problem(problem),
+        Ok(problem) => RelayError::Refused(problem),
         Err(error) => unreadable(&error),
     }
 }
@@ -246,7 +252,7 @@ fn read_problem(problem: &[u8]) -> RelayError {
 /// Reports that gateway and leader disagree on a document's format. A retry would not help.
 fn unreadable(error: &serde_json::Error) -> RelayError {
     tracing::error!(%error, "cannot encode or decode a relayed document; do gateway and leader run the same version?");
-    RelayError::Problem(Problem::new(
+    RelayError::Refused(Problem::new(
         aureole_api::codes::node::INTERNAL,
         "the gateway and the leader use incompatible formats; their versions may differ",
     ))

@@ -7,9 +7,8 @@
 use std::time::{Duration, Instant};
 
 use aureole_store::unseen_time;
-use aureole_verbs::LONG;
+use aureole_verbs::{Input, LONG};
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
-use serde_json::Value;
 
 /// How long a request waits for a new leader after it lost one or found none. An election takes
 /// about a second, and a refused client retries anyway.
@@ -96,26 +95,8 @@ impl Retries {
 
 /// What an input adds to its submission's time limit. A gateway sees no progress while the input travels to the leader
 /// and on to the other members.
-pub(super) fn travel_time(input: &Value) -> Duration {
-    unseen_time(json_bytes(input) as u64)
-}
-
-/// Estimates the length of a value's text.
-fn json_bytes(value: &Value) -> usize {
-    match value {
-        Value::String(text) => text.len() + 3,
-        Value::Array(items) => items.iter().map(json_bytes).sum(),
-        Value::Object(fields) => fields
-            .iter()
-            .map(|(name, it)| name.len() + 3 + json_bytes(it))
-            .sum(),
-        // Counting the digits is cheaper than printing them. A fraction gets the length of the longest.
-        Value::Number(number) => match number.as_i128() {
-            Some(whole) => whole.unsigned_abs().checked_ilog10().unwrap_or(0) as usize + 3,
-            None => 25,
-        },
-        Value::Null | Value::Bool(_) => 6,
-    }
+pub(super) fn travel_time(input: &Input) -> Duration {
+    unseen_time(input.text().len() as u64)
 }
 
 fn waits() -> ExponentialBackoff {
@@ -147,19 +128,6 @@ mod tests {
     //! How long the search for a leader lasts, depending on when the last one was lost.
 
     use super::*;
-
-    #[test]
-    fn the_size_of_an_input_of_long_numbers_is_about_that_of_its_text() {
-        for number in [
-            Value::from(u64::MAX),
-            Value::from(i64::MIN),
-            Value::from(70_000),
-        ] {
-            let input = Value::from(vec![number; 1000]);
-            let text = input.to_string().len();
-            assert!((text * 9 / 10..text * 12 / 10).contains(&json_bytes(&input)));
-        }
-    }
 
     /// Returns how long retries continue if every try after `from` fails at once.
     fn search(retries: &mut Retries, from: Instant) -> Duration {

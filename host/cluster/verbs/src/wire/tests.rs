@@ -89,7 +89,7 @@ fn verbs_of_plugins_and_circuits_keep_the_form_that_other_builds_of_a_cluster_kn
     is_written_as(&draw, &json!({"draw_circuit": {"circuit": circuit}}));
     let check = CheckInput {
         circuit: CIRCUIT,
-        input: json!({"value": 7}),
+        input: json!({"value": 7}).into(),
         reveal: true,
     };
     let expected =
@@ -106,7 +106,7 @@ fn verbs_of_tasks_keep_the_form_that_other_builds_of_a_cluster_know() {
             plugin: merkle(),
             params: Some(json!({"depth": 8})),
         },
-        input: json!({"value": 18_446_744_073_709_551_615_u64}),
+        input: json!({"value": 18_446_744_073_709_551_615_u64}).into(),
         priority: Priority::HIGHEST,
         deadline: Some(253_402_300_799_999),
         idempotency_key: Some("order-7".to_owned()),
@@ -462,7 +462,7 @@ fn verbs_of_sealed_work_keep_their_form_and_show_neither_key_nor_input() {
     let submission = SubmitTask {
         task,
         target: Target::Circuit(CIRCUIT),
-        input: json!(201),
+        input: json!(201).into(),
         priority: Priority::DEFAULT,
         deadline: None,
         idempotency_key: None,
@@ -476,7 +476,7 @@ fn verbs_of_sealed_work_keep_their_form_and_show_neither_key_nor_input() {
     let run = RunPlugin {
         plugin: merkle(),
         params: json!(1),
-        input: json!(201),
+        input: json!(201).into(),
     };
     let expected = json!({"run_plugin": {"plugin": "merkle@0.1.0", "params": 1, "input": 201}});
     is_written_as(&run, &expected);

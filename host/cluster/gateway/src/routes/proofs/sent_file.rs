@@ -8,7 +8,8 @@ use aureole_verbs::{Claim, Expected, VerifyFile};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{circuit, decoded, element, elements};
+use super::{admit_values, circuit, decoded, element, elements, value_count};
+use crate::{budget::Reservation, json::Meter};
 
 const FORMAT: &str = "aureole-proof/1";
 
@@ -31,7 +32,10 @@ struct PublicInput {
     values: Vec<String>,
 }
 
-pub(super) fn parse(asked: VerifyFileRequest) -> Result<VerifyFile, Problem> {
+pub(super) fn parse(
+    asked: VerifyFileRequest,
+    reservation: &Reservation,
+) -> Result<VerifyFile, Problem> {
     let expected_key = asked.key.as_deref().map(str::parse).transpose();
     let expected_key = expected_key.map_err(|_| Problem::new(request::ID, KEY_FORM).at("/key"))?;
     let expected = match (&asked.circuit, expected_key) {
@@ -43,7 +47,13 @@ pub(super) fn parse(asked: VerifyFileRequest) -> Result<VerifyFile, Problem> {
         }
     };
     let file: serde_json::Result<File> = match asked.file {
-        Value::String(text) => serde_json::from_str(text.trim_start_matches('\u{feff}')),
+        Value::String(text) => {
+            // Each value of the file but its first follows a comma.
+            let commas = u32::try_from(text.matches(',').count()).unwrap_or(u32::MAX);
+            let counted = Meter::new(Some(reservation.clone())).count_values(commas);
+            counted.map_err(|problem| problem.at("/file"))?;
+            serde_json::from_str(text.trim_start_matches('\u{feff}'))
+        }
         object => serde_json::from_value(object),
     };
     let file = file.map_err(|error| malformed("", &error.to_string()))?;
@@ -53,6 +63,13 @@ pub(super) fn parse(asked: VerifyFileRequest) -> Result<VerifyFile, Problem> {
             &format!("this node reads only the format {FORMAT}"),
         ));
     }
+    let counts = file.public_inputs.iter().map(|input| input.values.len());
+    admit_values(counts.sum(), "/file/public_inputs", reservation)?;
+    admit_values(
+        value_count(&asked.public_inputs),
+        "/public_inputs",
+        reservation,
+    )?;
     let mut public_inputs = BTreeMap::new();
     for (index, input) in file.public_inputs.into_iter().enumerate() {
         let refuse = |detail: &str| malformed(&format!("/public_inputs/{index}"), detail);
