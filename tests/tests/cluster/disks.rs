@@ -167,8 +167,7 @@ async fn keep_back(cluster: &mut Cluster, bytes: Option<u64>) -> anyhow::Result<
     Ok(())
 }
 
-/// Posts until a leader has answered: a leader with a full disk hands over, and its successor's
-/// disk is full too.
+/// Posts until a leader has answered, because the coordinators have just been restarted.
 async fn post(
     url: &str,
     path: &str,
@@ -238,9 +237,18 @@ async fn disks_without_room_refuse_by_name_until_there_is_room_again() -> anyhow
         let done = first.acknowledged.values().next();
         let done = done.context("ten were acknowledged")?.id.clone();
         keep_back(cluster, Some(MORE_THAN_THERE_IS)).await?;
+        // The restarts have moved the leader, but a refusal must not.
+        let hand_overs = |cluster: &Cluster| {
+            let names = cluster.coordinators().into_iter();
+            let logs = names.map(|name| cluster.server(&name)?.log());
+            let logs: String = logs.collect::<anyhow::Result<_>>()?;
+            anyhow::Ok(logs.matches("handing leadership").count())
+        };
+        let before = hand_overs(cluster)?;
         for name in cluster.coordinators() {
             has_no_room(cluster, &name, &done).await?;
         }
+        assert_eq!(hand_overs(cluster)?, before);
         keep_back(cluster, None).await?;
         let admitted = submit(cluster.url("c1")?).await?;
         assert!(admitted.status < 300, "{:?}", admitted.json());

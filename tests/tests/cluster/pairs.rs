@@ -4,6 +4,9 @@
 //! leader changes at most three times. If at most one coordinator is hampered, work also flows while the faults last.
 //! `AUREOLE_PAIR` repeats the pairs whose printed line has these words.
 //!
+//! The tests of a hand-over each show that one sensor reaches the policy. The policy's rules, and all combinations of
+//! faults, are simulated in `coordinator/src/leadership/simulation.rs`.
+//!
 //! ```sh
 //! AUREOLE_PAIRS=60 cargo test --workspace --test cluster pairs::seeded -- --nocapture
 //! ```
@@ -215,12 +218,24 @@ async fn seeded_pairs_of_faults_lose_nothing() -> anyhow::Result<()> {
 /// The faults stay until the leader has handed over. Its log and the health of another member name the reason.
 async fn hands_over(faults: &[Fault], reason: &str) -> anyhow::Result<()> {
     let slowed = cluster(Layout::default()).await?;
-    let seen = survives(&slowed, faults).await;
+    let (seen, gone) = tokio::join!(survives(&slowed, faults), until_replaced(&slowed));
+    eprintln!("{faults:?}: replaced after {:.1?}", gone?);
     eprintln!("{}", seen.with_context(|| slowed.cluster.shown_logs())?);
     let log = slowed.cluster.server(LEADER)?.log()?;
     let is_reason = |it: &str| it.contains("handing leadership") && it.contains(reason);
     ensure!(log.lines().any(is_reason), "{log}");
     names(&slowed, reason).await
+}
+
+/// Returns how long the first leader stays.
+async fn until_replaced(slowed: &SlowCluster) -> anyhow::Result<Duration> {
+    let began = Instant::now();
+    eventually("another leader", || async {
+        let reign = slowed.reign().await;
+        Ok(reign.filter(|(_, leader)| leader != LEADER))
+    })
+    .await?;
+    Ok(began.elapsed())
 }
 
 /// Waits until the check `leader` has these words.
@@ -239,7 +254,7 @@ async fn names(slowed: &SlowCluster, words: &str) -> anyhow::Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_slow_leader_hands_over_although_its_followers_stall() -> anyhow::Result<()> {
     let faults = [Slow(LEADER, Part::Disk, 2000), Stalls(&[FOLLOWER, OTHER])];
-    hands_over(&faults, "late").await
+    hands_over(&faults, "its disk is slow").await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -267,30 +282,6 @@ async fn a_leader_that_the_workers_cannot_reach_hands_over() -> anyhow::Result<(
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_a_members_gateway_cannot_reach_hands_over() -> anyhow::Result<()> {
     hands_over(&[Cut(&[OTHER], LEADER)], "cannot reach it").await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_worker_that_reaches_no_leader_moves_it_only_three_times() -> anyhow::Result<()> {
-    let slowed = cluster(Layout::default()).await?;
-    let complaining = async {
-        loop {
-            let leader = slowed.reign().await.map(|(_, name)| name);
-            for name in slowed.cluster.coordinators() {
-                slowed.cut("w1", &name, Some(&name) == leader.as_ref());
-            }
-            let health = slowed.cluster.client(OTHER)?.ready().await?;
-            let mut details = health.checks.iter().filter_map(|it| it.detail.as_ref());
-            let wait = details.find_map(|it| it.split_once("next change of leader is in "));
-            if wait.is_some_and(|(_, it)| it.len() == "500 s".len()) {
-                return anyhow::Ok(());
-            }
-            sleep(Duration::from_secs(1)).await;
-        }
-    };
-    let complaining = async { timeout(3 * RECOVERY, complaining).await? };
-    let ((), leaders) = slowed.with_leaders(complaining).await?;
-    ensure!(leaders.len() == 4, "{leaders:?}");
-    slowed.prove(OTHER).await.map(drop)
 }
 
 #[tokio::test(flavor = "multi_thread")]

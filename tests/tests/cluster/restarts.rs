@@ -7,9 +7,10 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use aureole_client::rest::TaskState;
 use aureole_store::Blobs as _;
 use aureole_tests::cluster::Layout;
-use aureole_tests::{binary, released_binary};
+use aureole_tests::{PATIENCE, binary, preimage_input, released_binary};
 
 use crate::story::{calm, clients, ends_well, rounds};
 
@@ -63,6 +64,12 @@ async fn an_upgrade_from_the_released_program_stores_and_elects_with_either_lead
         let traffic = clients(cluster, calm(u64::MAX), random);
         for (leader, other) in [("c1", "c2"), ("c2", "c1")] {
             cluster.hand_over(leader).await?;
+            let client = cluster.client(other)?;
+            let input = preimage_input(1 << 40);
+            let task = client.submit_to("preimage", &input).await?;
+            let task = client.wait_task(&task.id, PATIENCE, |_| {}).await?;
+            assert_eq!(task.state, TaskState::Done);
+            assert_eq!(cluster.leader().await?, leader);
             let blob = format!("stored through {leader}").repeat(100_000);
             let writer = cluster.blobs_at(leader).await?;
             let digest = writer.put(blob.clone().into()).await?;

@@ -99,6 +99,29 @@ async fn members_with_one_fast_and_one_slow_disk_elect_a_leader() -> anyhow::Res
     keeps_and_replaces_its_leader(&mut cluster).await
 }
 
+#[tokio::test]
+async fn a_transfer_takes_one_election_when_all_disks_are_slow() -> anyhow::Result<()> {
+    let cluster = coordinators(false).await?;
+    for (weight, millis) in [(1, 450), (2, 450), (3, 800), (4, 800)] {
+        for name in cluster.coordinators() {
+            let disk = cluster.server(&name)?.faults()?;
+            disk.slow_disk(Duration::from_millis(millis))?;
+        }
+        let successor = cluster.follower().await?;
+        write(&cluster, &successor, weight).await?;
+        let term = cluster.status(&successor)?.term;
+        cluster.hand_over(&successor).await?;
+        write(&cluster, &successor, weight + 10).await?;
+        let elections = cluster.status(&successor)?.term - term;
+        ensure!(
+            elections == 1,
+            "{elections} elections:\n{}",
+            cluster.shown_logs()
+        );
+    }
+    Ok(())
+}
+
 async fn with_one_worker(part: Part) -> anyhow::Result<SlowCluster> {
     let layout = Layout {
         workers: 1,

@@ -10,8 +10,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use aureole_ledger::{Ceiling, Millis, Reading, TenantId};
 use aureole_telemetry::LeaderMeters;
 
+use crate::leadership::Speeds;
 use crate::members::MemberTls;
-use crate::speed::Speeds;
 use crate::timeouts::Timeouts;
 
 /// The configuration of a coordinator.

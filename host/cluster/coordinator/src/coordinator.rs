@@ -28,10 +28,10 @@ use crate::blobs::{InputStatus, KeyRing, Links, Membership, Upkeep};
 use crate::config::{Clock, Config};
 use crate::events::Event;
 use crate::fallbacks::Fallbacks;
-use crate::fitness::hand_over_when_unfit;
 use crate::group::{LeaderWatch, MayBeStale};
 use crate::hub::{Hub, WorkerStatus};
 use crate::inner::Inner;
+use crate::leadership;
 use crate::limits::{MESSAGE_BYTES_MAX, START_PATIENCE};
 use crate::members::{AuditRecorder, ClusterStatus, MemberError, MembersService, Origin, Verb};
 use crate::network::RaftService;
@@ -42,7 +42,6 @@ use crate::raft::Metrics;
 use crate::stalls::StallDetector;
 use crate::start::{self, StartError, Started};
 use crate::traces::TraceContexts;
-use crate::trials::hand_over_on_trial;
 use crate::verify::{InputKeys, SharedVerifier, Verifier};
 use crate::workers::WorkersService;
 
@@ -112,13 +111,14 @@ impl Coordinator {
             reads,
         } = start::member(&config, clock, dial).await?;
         let clock = Arc::clone(&group.clock);
+        let verifier = Arc::new(SharedVerifier::new(verifier));
         if config.simulation.is_none() {
-            let (group, limit) = (Arc::clone(&group), config.hang_timeout);
-            runtime
-                .handle()
-                .spawn(hand_over_on_trial(Arc::clone(&group)));
-            let handing_over = hand_over_when_unfit(group, Handle::current(), limit);
-            runtime.handle().spawn(handing_over);
+            runtime.handle().spawn(leadership::drive(
+                Arc::clone(&group),
+                Arc::downgrade(&verifier),
+                Handle::current(),
+                config.hang_timeout,
+            ));
         }
         let inner = Arc::new(Inner {
             folder: OnceLock::new(),
@@ -133,7 +133,7 @@ impl Coordinator {
             fallbacks: Fallbacks::default(),
             proposer,
             depot,
-            verifier: Arc::new(SharedVerifier::new(verifier)),
+            verifier,
             keys,
             upkeep: Arc::clone(&group.fitness.upkeep),
             group,
@@ -365,7 +365,7 @@ impl Coordinator {
                     .collect(),
             }
         });
-        keys.attach_disk(Arc::clone(&self.inner.config.disk_hangs));
+        keys.attach_disk(Arc::clone(&self.inner.group.fitness));
         let facts = Arc::clone(&self.inner.facts);
         keys.attach(move |task, input| facts.read(|state| InputStatus::of(state, task, input)));
     }
@@ -470,11 +470,10 @@ impl Coordinator {
         self.member_verb(Verb::Transfer { id }).await
     }
 
-    /// Hands leadership to the voter with the most complete log, if this member leads and is not
-    /// alone. Used before it stops, or when its disk is full. A failure only costs an election.
+    /// Hands leadership to the best other voter, if this member leads. Only for a shutdown, because it knows no pause
+    /// and takes even an unfit successor. A failure only costs an election.
     pub async fn step_aside(&self) {
-        let group = &self.inner.group;
-        let Some(heir) = group.fit_heir().await.or_else(|| group.heir()) else {
+        let Some(heir) = self.inner.group.successor_at_shutdown().await else {
             return;
         };
         tracing::info!(heir, "handing leadership to another member");
@@ -514,7 +513,7 @@ impl Coordinator {
     /// Writes a snapshot of everything applied so far, and waits for it.
     ///
     /// # Errors
-    /// [`ProposeError::Stopped`] when the member stopped, or its disk is full.
+    /// [`ProposeError::Stopped`] when the member stopped, or its disk stays full for half a minute.
     pub async fn compact(&self) -> Result<(), ProposeError> {
         let stopped = |reason: String| ProposeError::Stopped { reason };
         let raft = &self.inner.group.raft;

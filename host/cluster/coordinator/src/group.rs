@@ -19,7 +19,7 @@ use openraft::raft::AppendEntriesRequest;
 use tokio::sync::{Mutex, RwLock, watch};
 use tokio::time::Instant;
 
-pub(crate) use self::candidacy::stand_when_leaderless;
+pub(crate) use self::candidacy::{AwaitedSuccessor, stand_when_leaderless};
 pub(crate) use self::founding::{alone, found};
 pub(crate) use self::halt::Halt;
 pub(crate) use self::heartbeats::send_heartbeats_during_writes;
@@ -28,14 +28,14 @@ pub(crate) use self::leader::{leader_of, watch_leader};
 pub use self::reads::MayBeStale;
 pub(crate) use self::reads::{Reads, confirm};
 use crate::clock::LedgerClock;
-use crate::fitness::MemberHealth;
 use crate::identity::Identity;
+use crate::leadership::MemberHealth;
 use crate::machine::Facts;
 use crate::members::MemberTls;
 use crate::network::Network;
 use crate::network::message::HandOver;
 use crate::proposer::ProposeError;
-use crate::raft::{Member, Metrics, Raft, Vote};
+use crate::raft::{Member, Metrics, Raft};
 use crate::snapshot::SnapshotFile;
 use crate::timeouts::Timeouts;
 
@@ -64,6 +64,8 @@ pub(crate) struct Group {
     pub(crate) heard: watch::Sender<Option<Instant>>,
     /// Whether this member has not heard from its leader for too long.
     pub(crate) misses_leader: watch::Sender<bool>,
+    /// The successor of the last transfer of leadership that this member took part in.
+    pub(crate) awaited: watch::Sender<Option<AwaitedSuccessor>>,
     /// Whether Raft has waited too long for one write to the disk. Its metrics are out of date then.
     pub(crate) is_stalled: watch::Receiver<bool>,
     pub(crate) fitness: Arc<MemberHealth>,
@@ -144,9 +146,9 @@ impl Group {
     /// one in an append, and an uncommitted vote carries no lease. This does not grant the vote:
     /// only the answer to the successor's own request does, after the logs were compared.
     pub(crate) async fn forget_lease(&self, hand_over: &HandOver) -> Result<(), Fatal<u64>> {
-        let term = hand_over.vote.leader_id().term + 1;
+        self.await_successor(hand_over);
         let append = AppendEntriesRequest {
-            vote: Vote::new(term, hand_over.successor),
+            vote: hand_over.successors_vote(),
             prev_log_id: None,
             entries: Vec::new(),
             leader_commit: None,

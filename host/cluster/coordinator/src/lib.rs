@@ -18,11 +18,11 @@ mod dispatch;
 mod events;
 mod failures;
 mod fallbacks;
-mod fitness;
 mod group;
 mod hub;
 mod identity;
 mod inner;
+mod leadership;
 mod limits;
 mod log;
 #[cfg(test)]
@@ -30,7 +30,6 @@ mod log_damage;
 mod machine;
 mod members;
 mod network;
-mod outcomes;
 mod placement;
 mod planner;
 mod proof_locks;
@@ -42,12 +41,11 @@ mod refusals;
 mod rng;
 mod runtime;
 mod snapshot;
-mod speed;
+mod space;
 mod stalls;
 mod start;
 mod timeouts;
 mod traces;
-mod trials;
 mod verify;
 mod wire;
 mod workers;
@@ -58,15 +56,16 @@ pub use coordinator::{ClaimError, Coordinator, DiskUse, TaskView};
 pub use events::Event;
 pub use group::{CoordinatorStopped, Leader, LeaderWatch, MayBeStale};
 pub use hub::WorkerStatus;
+pub use leadership::{
+    HandOverReason, HealthFault, LeaderVerdict, Obstacle, SlowPart, Speeds, TimedPart, Trouble,
+    Work,
+};
 pub use log::LogError;
 pub use members::{ClusterStatus, MemberError, MemberStatus, MemberTls, MembersService, Requester};
 pub use network::RaftService;
-pub use outcomes::{Trouble, Work};
 pub use proposer::ProposeError;
 pub use snapshot::SnapshotError;
-pub use speed::{SlowPart, Speeds, TimedPart};
 pub use start::StartError;
-pub use trials::LeaderVerdict;
 pub use verify::{
     CircuitKey, Claim, InputKeys, KeyError, SharedVerifier, Verdict, Verifier, VerifyError,
 };

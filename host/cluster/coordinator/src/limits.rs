@@ -169,7 +169,7 @@ pub(crate) const CATCH_UP_PATIENCE: Duration = Duration::from_secs(180);
 /// How many entries a new member may lack when it becomes a voter. The rest follows in one append.
 pub(crate) const CATCH_UP_LAG_MAX: u64 = APPEND_ENTRIES_MAX;
 
-/// The timeout for a transfer of leadership: enough for two immediate elections.
+/// The timeout for each step of a transfer of leadership, on fast disks: enough for two immediate elections.
 pub(crate) const TRANSFER_PATIENCE: Duration = Duration::from_secs(5);
 
 /// The timeout for a request that was forwarded to the leader: enough for the slowest operation.
@@ -277,9 +277,6 @@ pub(crate) const PARAMS_WAIT_MAX_MS: u64 = 60_000;
 /// The default time after which a part that does nothing counts as hanging.
 pub(crate) const HANG_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// How often a member checks whether it could work as the leader, and tries a verifier that did not start.
-pub(crate) const FITNESS_EVERY: Duration = Duration::from_secs(1);
-
 /// How long results wait at their workers for a verifier or another leader, before their tasks are queued again. A
 /// worker offers a result for two minutes, and the lease that it then drops would count as a loss.
 pub(crate) const VERIFIER_WAIT: Duration = Duration::from_secs(60);
@@ -295,55 +292,5 @@ pub(crate) const STALL_HANGS: u32 = 3;
 /// is three minutes by default: longer than a worker retries an upload.
 pub(crate) const STALL_HANGS_WITHOUT_SECOND: u32 = 9;
 
-/// A sync or a round trip is slow from this time on. A machine that is only busy stays below it.
-pub(crate) const SLOW_STEP: Duration = Duration::from_millis(200);
-
-/// The same for a write and a read at the object store. S3 needs a fifth of it.
-pub(crate) const SLOW_STORE: Duration = Duration::from_secs(1);
-
-/// A part counts as slow if it was slow in so many seconds of `SLOW_WINDOW`. One short stall is not enough.
-pub(crate) const SLOW_SECONDS: usize = 3;
-
-/// The same for a link. A round trip also waits for two machines' processors, so it varies more.
-pub(crate) const SLOW_LINK_SECONDS: usize = 6;
-
-/// Long enough for bursts that come every ten seconds.
-pub(crate) const SLOW_WINDOW: Duration = Duration::from_secs(30);
-
-/// How long a member's report of its speed counts. One comes every second.
-pub(crate) const REPORT_VALID: Duration = Duration::from_secs(5);
-
-/// A submission or a commit is late after this time. On a machine that is only busy, it takes a tenth of it.
-pub(crate) const WORK_LATE: Duration = Duration::from_secs(1);
-
-/// Work gets a second more for so many bytes. To send them to two followers takes a line of 32 Mbit/s.
-pub(crate) const WORK_BYTES_A_SECOND: u32 = 2_000_000;
-
-/// A leader hands over after trouble of so many seconds. A stall of a shared disk or a burst of requests is shorter.
-pub(crate) const BAD_SECONDS: u32 = 25;
-
-/// So many good seconds end any streak of bad ones.
-pub(crate) const BAD_BALANCE_MAX: u32 = 10;
-
-/// So many seconds without a bad one end it too. A worker that cannot reach the leader says so at least every 10 s.
-pub(crate) const QUIET_SECONDS: u32 = 15;
-
-/// How long a caller's complaint counts: until the leader has asked the followers, and has judged a second.
-pub(crate) const COMPLAINT_VALID: Duration = Duration::from_secs(3);
-
-/// The pauses after the first trials; each further one is twice as long. The first two are short, because the heir may
-/// have the same fault. The third allows only three changes of leader in ten minutes.
-pub(crate) const TRIAL_PAUSES: [Duration; 3] = [
-    Duration::from_secs(30),
-    Duration::from_secs(60),
-    Duration::from_secs(600),
-];
-
-/// The longest pause. Even under lasting overload, a leader that then turns bad goes on the same day.
-pub(crate) const TRIAL_PAUSE_MAX: Duration = Duration::from_secs(6 * 3600);
-
-/// The shortest calm after which the pauses begin anew. Health names a trial for as long.
-pub(crate) const TRIAL_MEMORY: Duration = Duration::from_secs(1200);
-
-/// Under load, every follower lacks a few of the newest blobs. Heirs are compared in steps of so many.
-pub(crate) const LACKING_STEP: u64 = 16;
+/// How often a snapshot is tried again while the disk is full. Each try encodes the whole state.
+pub(crate) const SNAPSHOT_RETRY: Duration = Duration::from_secs(5);

@@ -51,10 +51,10 @@ use self::reader::Reader;
 use self::writer::{Contents, Job, Shared, Writer, locked};
 use crate::batch::Batch;
 use crate::identity::Identity;
+use crate::leadership::{Speeds, TimedPart};
 use crate::limits::FOLDER_PATIENCE;
 use crate::raft::{Entry, LogId, StorageError, Types, Vote};
 use crate::runtime::{prefer, prompt};
-use crate::speed::{Speeds, TimedPart};
 
 /// The Raft log. Cheap to clone; it is closed when the last clone is dropped.
 #[derive(Clone)]

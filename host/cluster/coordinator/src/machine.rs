@@ -15,7 +15,7 @@ use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, StorageIOError};
 use tokio::sync::{Notify, broadcast};
 
 use crate::events::{Event, events_of};
-use crate::limits::{EVENTS_BEHIND_MAX, READERS_PATIENCE};
+use crate::limits::{EVENTS_BEHIND_MAX, READERS_PATIENCE, SNAPSHOT_RETRY};
 use crate::raft::{Entry, LogId, Outcomes, SnapshotMeta, StorageError, StoredMembership, Types};
 use crate::runtime::{apart, behind};
 use crate::snapshot::{SnapshotError, SnapshotFile, SnapshotState, Stored};
@@ -345,6 +345,23 @@ pub(crate) struct Builder {
     log: Arc<TileLog>,
 }
 
+impl Builder {
+    async fn write(
+        &self,
+        meta: SnapshotMeta,
+        applied: Arc<Applied>,
+    ) -> Result<Stored, SnapshotError> {
+        let file = self.file.clone();
+        let log = Arc::clone(&self.log);
+        let write = move || {
+            let has_others = applied.membership.nodes().nth(1).is_some();
+            settle(&log, has_others)?;
+            file.save(meta, &applied.state)
+        };
+        behind(write).await.unwrap_or(Err(SnapshotError::Stopped))
+    }
+}
+
 impl RaftSnapshotBuilder<Types> for Builder {
     async fn build_snapshot(&mut self) -> Result<Snapshot<Types>, StorageError> {
         let taken = || StorageIOError::write_snapshot(None, &SnapshotError::Stopped);
@@ -356,16 +373,26 @@ impl RaftSnapshotBuilder<Types> for Builder {
             last_membership: applied.membership.clone(),
             snapshot_id: position,
         };
-        let (file, signature) = (self.file.clone(), meta.signature());
-        let log = Arc::clone(&self.log);
-        let has_others = applied.membership.nodes().nth(1).is_some();
-        let stored = behind(move || {
-            settle(&log, has_others)?;
-            file.save(meta, &applied.state)
-        })
-        .await
-        .unwrap_or(Err(SnapshotError::Stopped))
-        .map_err(|error| StorageIOError::write_snapshot(Some(signature), &error))?;
+        let applied = Arc::new(applied);
+        let mut has_warned = false;
+        let stored = loop {
+            match self.write(meta.clone(), Arc::clone(&applied)).await {
+                Ok(stored) => break stored,
+                // Any error would stop Raft. The log keeps its entries meanwhile, so the member loses nothing.
+                Err(error) if error.is_disk_full() => {
+                    if !std::mem::replace(&mut has_warned, true) {
+                        tracing::error!(%error, "the disk is full; the snapshot waits for space or inodes");
+                    }
+                    tokio::time::sleep(SNAPSHOT_RETRY).await;
+                }
+                Err(error) => {
+                    let signature = Some(meta.signature());
+                    return Err(StorageIOError::write_snapshot(signature, &error).into());
+                }
+            }
+        };
+        // Freeing many tasks takes a while, and this thread must keep sending heartbeats.
+        let _ = behind(move || drop(applied)).await;
         Ok(Snapshot {
             meta: stored.meta,
             snapshot: Box::new(SnapshotState::Read(stored.state)),

@@ -42,15 +42,14 @@ use tonic::{Code, Status};
 use self::message::{HandOver, MessageError, ReadIndex, decode, encode, encode_append};
 pub use self::serve::RaftService;
 use crate::identity::Identity;
+use crate::leadership::Report;
 use crate::limits::{
     APPEND_BYTES_MAX, APPEND_BYTES_MIN, BACKOFF, HELLO_PATIENCE, MESSAGE_BYTES_MAX,
 };
 use crate::log::{LogTail, WriteTime};
 use crate::raft::{LogId, Member, Types, Vote};
 use crate::snapshot::{SnapshotError, SnapshotFile};
-use crate::speed::SpeedReport;
 use crate::timeouts::Timeouts;
-use crate::trials::Standing;
 use crate::{Dial, DialError};
 
 /// The header of an answer to `Hello` that has the position of the member's newest entry.
@@ -65,13 +64,11 @@ const STANDING_HEADER: &str = "aureole-standing-bin";
 /// The header of that answer that has the id of the member's certificate. Releases up to 0.1.4 do not send it.
 const CERTIFICATE_HEADER: &str = "aureole-certificate-bin";
 
-/// A member's answer to the question whether it could work as the leader.
-#[derive(Debug)]
-pub(crate) struct Fitness {
-    pub(crate) is_fit: bool,
-    pub(crate) speed: Option<SpeedReport>,
-    pub(crate) standing: Standing,
-}
+/// The header of that answer that has the member's condition. Releases up to 0.1.4 do not send it.
+const CONDITION_HEADER: &str = "aureole-condition-bin";
+
+/// A member adds this header to that answer while it could not work as the leader.
+const UNFIT_HEADER: &str = "aureole-unfit";
 
 /// Why a member gave no answer.
 #[derive(Debug, Error)]
@@ -334,12 +331,13 @@ impl Peer {
     }
 
     /// Returns whether the member could work as the leader, and how fast it is.
-    pub(crate) async fn fitness(&self, patience: Duration) -> Result<Fitness, PeerError> {
+    pub(crate) async fn report(&self, patience: Duration) -> Result<Report, PeerError> {
         let answer = self.greet(None, patience).await?;
-        Ok(Fitness {
-            is_fit: !answer.metadata().contains_key(crate::fitness::UNFIT_HEADER),
-            speed: header(&answer, SPEED_HEADER),
+        Ok(Report {
+            is_unfit: answer.metadata().contains_key(UNFIT_HEADER),
+            speed: header(&answer, SPEED_HEADER).unwrap_or_default(),
             standing: header(&answer, STANDING_HEADER).unwrap_or_default(),
+            condition: header(&answer, CONDITION_HEADER).unwrap_or_default(),
         })
     }
 

@@ -14,10 +14,10 @@ use thiserror::Error;
 use tokio::sync::{Mutex, Notify, mpsc, oneshot};
 
 use crate::group::{Group, confirm};
+use crate::leadership::Trouble;
 use crate::limits::{
     BATCH_MAX, BESIDE_MIN, PROPOSALS_QUEUED_MAX, PROPOSE_PATIENCE, REGROUP_YIELDS,
 };
-use crate::outcomes::Trouble;
 use crate::raft::{Batch, Raft, Types};
 
 /// Why a proposed command has no outcome.

@@ -28,6 +28,7 @@ use aureole_store::TileLogError;
 use thiserror::Error;
 
 use crate::raft::{LogId, SnapshotMeta};
+use crate::space::is_disk_full;
 
 pub(crate) const FILE: &str = "snapshot";
 const TEMPORARY: &str = "snapshot.new";
@@ -65,10 +66,7 @@ pub enum SnapshotError {
         source: StateError,
     },
     /// The leaves of the log of proofs cannot be written, and the snapshot depends on them.
-    #[error(
-        "the log of proofs, which the snapshot needs, cannot be written: without other members \
-         its files must be restored, see the check `receipts` of this member's health"
-    )]
+    #[error("the log of proofs, which the snapshot needs, cannot be written: {}", tiles_advice(.0))]
     Tiles(#[source] TileLogError),
     /// The runtime is shutting down.
     #[error("the snapshot's thread pool has stopped")]
@@ -80,6 +78,29 @@ const fn advice(error: &StateError) -> &'static str {
     match error.is_newer() {
         true => ", because a newer build wrote it: start this member with the newer build",
         false => "",
+    }
+}
+
+fn tiles_advice(error: &TileLogError) -> &'static str {
+    match error {
+        TileLogError::Io { source, .. } if is_disk_full(source) => {
+            "the disk is full; free some space or inodes"
+        }
+        _ => {
+            "without other members its files must be restored, see the check `receipts` of this member's health"
+        }
+    }
+}
+
+impl SnapshotError {
+    /// Returns whether the write can succeed once the disk has room again.
+    pub(crate) fn is_disk_full(&self) -> bool {
+        match self {
+            Self::Io { source, .. } | Self::Tiles(TileLogError::Io { source, .. }) => {
+                is_disk_full(source)
+            }
+            _ => false,
+        }
     }
 }
 
@@ -177,9 +198,11 @@ impl SnapshotFile {
             std::fs::rename(&temporary, &path)?;
             File::open(&self.dir)?.sync_all()
         };
-        written().map_err(|source| SnapshotError::Io {
-            path: path.clone(),
-            source,
+        written().map_err(|source| {
+            // On a full disk the log needs the space. If this fails too, the next start removes the file.
+            let _ = std::fs::remove_file(&temporary);
+            let path = path.clone();
+            SnapshotError::Io { path, source }
         })
     }
 

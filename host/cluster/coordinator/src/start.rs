@@ -15,12 +15,12 @@ use crate::Dial;
 use crate::batch::Batch;
 use crate::clock::LedgerClock;
 use crate::config::{Clock, Config, Founding, Simulation};
-use crate::fitness::MemberHealth;
 use crate::group::{
     Group, Halt, LeaderWatch, Reads, alone, found, send_heartbeats_during_writes,
     stand_when_leaderless, watch_leader,
 };
 use crate::identity::Identity;
+use crate::leadership::MemberHealth;
 use crate::limits::{APPEND_ENTRIES_MAX, LOG_KEPT};
 use crate::log::{LogError, LogStore};
 use crate::machine::{Facts, Machine};
@@ -31,17 +31,13 @@ use crate::raft::{Member, Raft};
 use crate::rng::seeded;
 use crate::runtime::{RaftRuntime, apart};
 use crate::snapshot::{SnapshotError, SnapshotFile};
+use crate::space::is_disk_full;
 
 /// A full disk has a cure that loses nothing, so it must not get the advice for damage.
 fn cure(error: &(dyn std::error::Error + 'static)) -> &'static str {
     let is_full = std::iter::successors(Some(error), |error| error.source())
         .filter_map(|error| error.downcast_ref::<io::Error>())
-        .any(|error| {
-            matches!(
-                error.kind(),
-                io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded
-            )
-        });
+        .any(is_disk_full);
     match is_full {
         true => "its disk is full: free some space or enlarge the volume, and keep this folder",
         false => {
@@ -166,6 +162,7 @@ fn joined(
             process,
             heard: watch::Sender::new(None),
             misses_leader,
+            awaited: watch::Sender::new(None),
             is_stalled,
             fitness: Arc::new(MemberHealth::new(
                 Arc::clone(&config.disk_hangs),

@@ -53,6 +53,12 @@ impl Timeouts {
         took.min(self.member_silence() / 2) * 3
     }
 
+    /// How long a successor may need until its first append, if a `sync` takes so long. It syncs its vote, its victory
+    /// and its first entry. Before that, each side may have to finish a write, and the voters sync their votes.
+    pub(crate) fn succession(self, sync: Duration) -> Duration {
+        self.member_silence() + self.pause_after_write(sync) * 2
+    }
+
     /// After this long without a message between a leader and its followers, they may have elected another.
     pub(crate) fn quorum_silence(self) -> Duration {
         self.leaders_lease() * 2

@@ -151,7 +151,16 @@ where
     Desk: Handle<V, By>,
 {
     async fn perform(&self, by: &By, verb: V) -> Result<V::Answer, Problem> {
-        self.handle(by, verb).await
+        let answer = self.handle(by, verb).await;
+        // A gateway's own calls, such as its checks of health, say nothing about the clients' requests.
+        if by.caller().is_some()
+            && !answer
+                .as_ref()
+                .is_err_and(|problem| problem.status() >= 500)
+        {
+            self.coordinator.note_request_served();
+        }
+        answer
     }
 }
 
@@ -228,13 +237,11 @@ impl Desk {
         }
     }
 
-    /// Converts a failed write into a problem. If the disk is full, this leader also hands
-    /// leadership to another member, which gets the next request.
+    /// Converts a failed write into a problem. If the disk is full, it also tells the coordinator.
     fn not_stored(&self, error: &(dyn Error + 'static), what: &str) -> Problem {
         let problem = storage(error, what);
         if problem.code() == codes::node::DISK_FULL.code {
-            let coordinator = self.coordinator.clone();
-            tokio::spawn(async move { coordinator.step_aside().await });
+            self.coordinator.note_disk_full();
         }
         problem
     }
@@ -364,6 +371,24 @@ mod tests {
             "the task was still queued when its deadline passed at 2026-01-31T12:00:00.000Z"
         );
         assert_eq!(shown(codes::plugin::TRAP.code).detail(), detail);
+    }
+
+    #[test]
+    fn a_vault_without_room_is_a_full_disk_to_the_caller() {
+        use std::io::ErrorKind;
+        for (kind, code) in [
+            (ErrorKind::StorageFull, codes::node::DISK_FULL),
+            (ErrorKind::QuotaExceeded, codes::node::DISK_FULL),
+            (ErrorKind::PermissionDenied, codes::node::STORAGE),
+        ] {
+            let error = KeysError::Vault(aureole_store::VaultError::Io {
+                action: "write",
+                path: "vault/tmp".into(),
+                source: kind.into(),
+            });
+            let problem = storage(&error, "the input cannot be sealed");
+            assert!(problem.is(code), "{problem}");
+        }
     }
 
     #[test]

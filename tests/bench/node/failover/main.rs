@@ -7,6 +7,8 @@
 //! Workers get no new proof while there is no leader, so each starts one shortly before the kill
 //! that outlasts an election. The provers' CPU use in that time is reported separately. The last
 //! line is one JSON object; what comes before is for people.
+//!
+//! `failover disk` measures only how soon a leader with a slow disk is replaced.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
 mod slow;
@@ -40,6 +42,10 @@ const BACKLOG: usize = 20;
 #[tokio::main]
 async fn main() -> anyhow::Result<()> {
     let kills: usize = match std::env::args().nth(1) {
+        Some(text) if text == "disk" => {
+            println!("{}", json!({"disk_s": slow::leaders_disks().await?}));
+            return Ok(());
+        }
         Some(text) => text
             .parse()
             .context("give the number of kills, such as 10")?,

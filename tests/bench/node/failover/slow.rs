@@ -16,15 +16,20 @@ const INPUT_BYTES: usize = 4_500_000;
 
 const MEGABITS: u64 = 20;
 
-pub(crate) async fn measure() -> anyhow::Result<Value> {
+/// Returns the longest time from a slow disk under the leader to a quick task.
+pub(crate) async fn leaders_disks() -> anyhow::Result<f64> {
     let mut disk_s = 0.0_f64;
     for sync_ms in [500, 1200, 2000, 4000, 10_000] {
         let took = leaders_disk(sync_ms).await?;
         println!("syncs of {sync_ms} ms on the leader: tasks are quick again after {took:.1} s");
         disk_s = disk_s.max(took);
     }
+    Ok(disk_s)
+}
+
+pub(crate) async fn measure() -> anyhow::Result<Value> {
     let figures = json!({
-        "disk_s": disk_s,
+        "disk_s": leaders_disks().await?,
         "names_s": killed_with_slow_names().await?,
         "line_ratio": inputs_over_a_line().await?,
     });

@@ -5,7 +5,6 @@
 //! has that digest, so the right key is found even if a submission was repeated on another member.
 
 use std::fmt;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -21,6 +20,8 @@ use super::client::{Peer, peers_of};
 use super::limits::PUT_PATIENCE;
 use super::peers::{Membership, Peers};
 use super::spread::{PeerLimits, spread};
+use crate::leadership::MemberHealth;
+use crate::space::is_disk_full;
 use crate::verify::{InputKeys, KeyError};
 
 /// The status of a sealed input according to the ledger.
@@ -81,7 +82,7 @@ struct Inner {
     vault: InputVault,
     peers: Arc<dyn Peers>,
     lookup: OnceLock<StatusLookup>,
-    disk_hangs: OnceLock<Arc<AtomicBool>>,
+    health: OnceLock<Arc<MemberHealth>>,
     lanes: PeerLimits,
     patience: Duration,
 }
@@ -108,11 +109,16 @@ impl InputStatus {
 impl KeysError {
     /// The stable code that a caller of the platform sees.
     #[must_use]
-    pub const fn code(&self) -> &'static str {
+    pub fn code(&self) -> &'static str {
         match self {
             Self::NoMajority { .. } => "node.no_majority",
+            _ if self.is_disk_full() => "node.disk_full",
             _ => "node.storage",
         }
+    }
+
+    fn is_disk_full(&self) -> bool {
+        matches!(self, Self::Vault(VaultError::Io { source, .. }) if is_disk_full(source))
     }
 }
 
@@ -131,7 +137,7 @@ impl KeyRing {
                 vault,
                 peers,
                 lookup: OnceLock::new(),
-                disk_hangs: OnceLock::new(),
+                health: OnceLock::new(),
                 lanes: PeerLimits::default(),
                 patience,
             }),
@@ -144,9 +150,10 @@ impl KeyRing {
         let _ = self.inner.lookup.set(Box::new(lookup));
     }
 
-    /// Refuses new inputs while the flag is set. Each would hold a thread and its memory until the disk answers.
-    pub(crate) fn attach_disk(&self, hangs: Arc<AtomicBool>) {
-        let _ = self.inner.disk_hangs.set(hangs);
+    /// Refuses new inputs while the member's disk hangs, because each would hold a thread and its memory until the
+    /// disk answers. Also reports a full disk.
+    pub(crate) fn attach_disk(&self, health: Arc<MemberHealth>) {
+        let _ = self.inner.health.set(health);
     }
 
     /// Encrypts a task's input. When this returns, the key is on a majority's disks. The caller
@@ -170,8 +177,8 @@ impl KeyRing {
         task: TaskId,
         input: Secret,
     ) -> Result<Sealed, KeysError> {
-        let hangs = self.inner.disk_hangs.get();
-        if hangs.is_some_and(|hangs| hangs.load(Ordering::Relaxed)) {
+        let health = self.inner.health.get();
+        if health.is_some_and(|health| health.disk_hangs()) {
             return Err(KeysError::DiskHangs);
         }
         blocking(move || match key {
@@ -224,7 +231,14 @@ impl KeyRing {
             return Ok(());
         }
         let vault = self.inner.vault.clone();
-        blocking(move || vault.put(task, &input, &key)).await?;
+        let stored = blocking(move || vault.put(task, &input, &key)).await;
+        // Every member stores each key, so all notice at once if their disks share a quota or lack inodes.
+        if stored.as_ref().is_err_and(KeysError::is_disk_full)
+            && let Some(health) = self.inner.health.get()
+        {
+            health.note_disk_full();
+        }
+        stored?;
         // The task may have ended during the write, and its cleanup would have missed this key.
         if self.status(task, &input) == InputStatus::Ended {
             self.forget(task, input).await?;

@@ -1,19 +1,12 @@
-//! The faults of a member that its process reports in health checks.
+//! The faults of a member: what its process reports to it, and shows in health checks.
 
 use super::Coordinator;
-use crate::outcomes::{Trouble, Work};
-use crate::speed::{SlowPart, Speeds};
-use crate::trials::LeaderVerdict;
+use crate::leadership::{CallerKind, LeaderVerdict, MemberHealth, SlowPart, Speeds, Trouble, Work};
 
 impl Coordinator {
     /// Returns the slow parts of this member, and of the voters that answer it.
     pub fn slow_parts(&self) -> Vec<SlowPart> {
-        let mut reports = self.speeds().others();
-        reports.insert(self.id(), self.speeds().report());
-        reports
-            .into_iter()
-            .flat_map(|(id, report)| report.slow_parts(Some(id)))
-            .collect()
+        self.speeds().slow_parts_of_all(self.id())
     }
 
     /// Begins a piece of work by which this leader is judged. It may take longer for each byte that it moves.
@@ -22,17 +15,43 @@ impl Coordinator {
         outcomes.begin(kind, u32::try_from(bytes).unwrap_or(u32::MAX))
     }
 
-    /// Notes that a worker or a gateway gets no answer from an address, if another member leads there.
+    /// Notes that a gateway gets no answer from an address, if another member leads there.
     pub fn note_unreachable(&self, address: &str) {
-        let (group, leader) = (&self.inner.group, self.inner.leader.now());
-        if leader.is_some_and(|leader| leader.address == address && leader.id != self.id()) {
-            group.fitness.trials.complain(group.term());
+        self.note_complaint(CallerKind::Gateway, address);
+    }
+
+    /// Notes a worker's call, with the addresses from which that worker gets no answer.
+    pub fn note_worker_call<'a>(&self, unreachable: impl Iterator<Item = &'a str>) {
+        self.health().outcomes.note_served(CallerKind::Worker);
+        for address in unreachable {
+            self.note_complaint(CallerKind::Worker, address);
         }
     }
 
-    /// Returns this leader's lasting trouble, or that of a leader which has recently handed over.
+    fn note_complaint(&self, kind: CallerKind, address: &str) {
+        let leader = self.inner.leader.now();
+        if leader.is_some_and(|leader| leader.address == address && leader.id != self.id()) {
+            self.health().outcomes.note_complaint(kind);
+        }
+    }
+
+    /// Notes that this member has answered a client's request. Such answers count against the gateways' complaints.
+    pub fn note_request_served(&self) {
+        self.health().outcomes.note_served(CallerKind::Gateway);
+    }
+
+    /// Notes that this member's disk had no room for a write. It counts as unfit to lead for a few seconds.
+    pub fn note_disk_full(&self) {
+        self.health().note_disk_full();
+    }
+
+    /// Returns why this leader works badly and stays, or why an earlier one has recently handed over.
     pub fn leader_verdict(&self) -> Option<LeaderVerdict> {
-        self.inner.group.fitness.trials.verdict()
+        self.health().verdict()
+    }
+
+    pub(crate) fn health(&self) -> &MemberHealth {
+        &self.inner.group.fitness
     }
 
     pub(crate) fn speeds(&self) -> &Speeds {

@@ -11,11 +11,16 @@
 //! A member that most others did not answer in time was cut off, and the leader may be well. So when they answer again,
 //! it gives the leader time to reconnect. Otherwise each stall of the whole network would bring a new leader.
 //!
+//! During a transfer of leadership, the others give up their leader before the successor has begun its election. On
+//! slow disks their usual wait would end just before its first append, and they would cancel its election with their
+//! own. So they wait longer for a successor.
+//!
 //! The same requests detect two kinds of members that must stop: one that was removed from the
 //! group, and one that was started from a copy of another member's folder. Two processes with the
 //! same vote could elect two leaders.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use aureole_api::internal::v1;
 use futures::StreamExt as _;
@@ -27,7 +32,8 @@ use tokio::time::{Instant, sleep};
 use super::Group;
 use crate::limits::RECORD_PATIENCE;
 use crate::network::PeerError;
-use crate::raft::{Member, StoredMembership};
+use crate::network::message::HandOver;
+use crate::raft::{Member, StoredMembership, Vote};
 
 /// Why a member must stop.
 type Reason = String;
@@ -40,6 +46,14 @@ struct Elections {
     open_until: Instant,
     /// When the others' silence last kept this member from a majority.
     cut_off_at: Option<Instant>,
+}
+
+/// A successor whose election this member must not disturb.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct AwaitedSuccessor {
+    /// The vote that it asks for.
+    vote: Vote,
+    since: Instant,
 }
 
 /// What the others say when this member asks whether it may stand.
@@ -107,7 +121,7 @@ impl Elections {
             let pause = |ended| group.timeouts.pause_after_write(ended - write.began);
             write.ended.is_none_or(|ended| now < ended + pause(ended))
         });
-        has_just_written || now < self.open_until
+        has_just_written || now < self.open_until || group.awaits_successor()
     }
 
     fn may_stand(&mut self, answer: PreVote, group: &Group) -> bool {
@@ -127,6 +141,31 @@ impl Group {
     pub(crate) fn heard_leader(&self) {
         self.heard.send_replace(Some(Instant::now()));
         self.misses(false);
+    }
+
+    /// Keeps this member from standing while a successor is being elected.
+    pub(crate) fn await_successor(&self, hand_over: &HandOver) {
+        self.awaited.send_replace(Some(AwaitedSuccessor {
+            vote: hand_over.successors_vote(),
+            since: Instant::now(),
+        }));
+    }
+
+    fn awaits_successor(&self) -> bool {
+        let Some(awaited) = *self.awaited.borrow() else {
+            return false;
+        };
+        // Its victory and any later election both bring a higher vote.
+        self.raft.metrics().borrow().vote <= awaited.vote
+            && awaited.since.elapsed() < self.timeouts.succession(self.last_sync())
+    }
+
+    /// Returns how long the newest write to the log took, or has taken so far.
+    pub(crate) fn last_sync(&self) -> Duration {
+        let write = self.network.last_write();
+        write.map_or(Duration::ZERO, |write| {
+            write.ended.unwrap_or_else(Instant::now) - write.began
+        })
     }
 
     /// Notes whether this member has heard no leader for so long that the others may have elected

@@ -213,7 +213,7 @@ impl Group {
         metrics.membership_config.membership().voter_ids().collect()
     }
 
-    pub(super) fn member(&self, id: u64) -> Option<Member> {
+    pub(crate) fn member(&self, id: u64) -> Option<Member> {
         self.members().remove(&id)
     }
 }

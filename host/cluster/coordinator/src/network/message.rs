@@ -56,6 +56,13 @@ pub(crate) struct HandOver {
     pub(crate) successor: u64,
 }
 
+impl HandOver {
+    /// Returns the vote that the successor will ask for.
+    pub(crate) fn successors_vote(&self) -> Vote {
+        Vote::new(self.vote.leader_id().term + 1, self.successor)
+    }
+}
+
 /// The leader's answer to a member that wants to catch up.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct ReadIndex {

@@ -19,8 +19,10 @@ use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::message::{HandOver, MessageError, SnapshotHeader, decode, decode_append, encode};
-use super::{Answer, CERTIFICATE_HEADER, NEWEST_HEADER, SPEED_HEADER, STANDING_HEADER};
-use crate::fitness::UNFIT_HEADER;
+use super::{
+    Answer, CERTIFICATE_HEADER, CONDITION_HEADER, NEWEST_HEADER, SPEED_HEADER, STANDING_HEADER,
+    UNFIT_HEADER,
+};
 use crate::group::Group;
 use crate::limits::{
     APPENDS_AT_ONCE, SNAPSHOT_BYTES_MAX, SNAPSHOT_PART_BYTES, SNAPSHOT_SILENCE_MAX,
@@ -293,7 +295,8 @@ impl RaftRpc for RaftService {
     }
 
     async fn elect(&self, request: Request<v1::RaftRequest>) -> Reply {
-        self.hand_over(request).await?;
+        let hand_over = self.hand_over(request).await?;
+        self.group.await_successor(&hand_over);
         let elected = self.group.raft.trigger().elect().await;
         elected.map_err(|fatal| Status::unavailable(fatal.to_string()))?;
         answered()
@@ -344,9 +347,11 @@ impl RaftRpc for RaftService {
             let newest = MetadataValue::from_bytes(&newest);
             reply.metadata_mut().insert_bin(NEWEST_HEADER, newest);
         }
+        let own = self.group.fitness.report();
         let reports = [
-            (SPEED_HEADER, encode(&self.group.fitness.speeds.report())),
-            (STANDING_HEADER, encode(&self.group.own_standing())),
+            (SPEED_HEADER, encode(&own.speed)),
+            (STANDING_HEADER, encode(&own.standing)),
+            (CONDITION_HEADER, encode(&own.condition)),
         ];
         let tls = self.group.tls.as_ref();
         let certificate = tls.map(|tls| (CERTIFICATE_HEADER, encode(&tls.certificate())));
@@ -356,7 +361,7 @@ impl RaftRpc for RaftService {
                 reply.metadata_mut().insert_bin(name, report);
             }
         }
-        if self.group.fitness.unfit().is_some() {
+        if own.is_unfit {
             reply.metadata_mut().insert(UNFIT_HEADER, 1.into());
         }
         Ok(reply)

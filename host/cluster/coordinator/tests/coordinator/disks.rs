@@ -1,4 +1,4 @@
-//! The group's status reports what is missing from each member's disk.
+//! The group's status reports what is missing from each member's disk, and a full disk only delays a snapshot.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -87,5 +87,22 @@ async fn a_member_that_has_read_nothing_yet_does_not_say_that_it_has_everything(
     let first = first.unwrap();
     assert!(first.is_some_and(|missing| missing > 0), "{first:?}");
     maintainer.stop().await;
+    group.shutdown().await;
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn a_snapshot_waits_for_room_on_a_full_disk_and_its_member_goes_on() {
+    let group = Group::of(3).await;
+    group.submit(crate::group::numbered(1)).await;
+    let leader = group.leader().await;
+    // Every write to this device finds no room. The member removes the link with the failed snapshot.
+    let temporary = group.config(leader.id()).dir.join("snapshot.new");
+    std::os::unix::fs::symlink("/dev/full", &temporary).unwrap();
+    leader.compact().await.unwrap();
+    assert!(!temporary.is_symlink());
+    group.submit(crate::group::numbered(2)).await;
+    assert_eq!(group.agree().await, 2);
+    drop(leader);
     group.shutdown().await;
 }

@@ -28,7 +28,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::service::interceptor::{InterceptedService, InterceptorLayer};
 use tower::util::MapRequestLayer;
 
-use self::callers::{CallerGuard, GatewayGuard};
+use self::callers::{GatewayGuard, WorkerGuard};
 use super::acceptor;
 use super::disk::DiskGuard;
 use super::runtimes::{self, OnRuntime};
@@ -376,7 +376,7 @@ impl Member {
             .add_service(OnRuntime::here(EnrolService::renewal_server(signer)))
             .add_service(guarded(
                 coordinator.workers_service(),
-                CallerGuard(workers.clone(), coordinator.clone()),
+                WorkerGuard(workers.clone(), coordinator.clone()),
             ))
             .add_service(guarded(
                 UploadsService::for_workers(self.replicated.clone()),
@@ -390,7 +390,7 @@ impl Member {
             .add_optional_service(copies)
             .add_service(guarded(
                 DeskService::server(local),
-                GatewayGuard(CallerGuard(gateways, coordinator.clone())),
+                GatewayGuard(gateways, coordinator.clone()),
             ));
         let runtime = coordinator.raft_runtime();
         let listener = runtimes::move_listener(listener, &runtime)

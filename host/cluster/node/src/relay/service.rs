@@ -9,6 +9,7 @@ use aureole_api::internal::v1::desk_server::{self, DeskServer};
 use aureole_api::internal::v1::{self, blob_part, upload_part, verb_reply};
 use aureole_api::rest::ComponentSignature;
 use aureole_api::{Problem, codes};
+use aureole_coordinator::Work;
 use aureole_telemetry::{TRACEPARENT, adopt, is_on};
 use aureole_verbs::{Caller, PutPlugin, WireAnswer, name_of, perform_sent};
 use futures::stream::Empty;
@@ -71,6 +72,9 @@ impl DeskService {
         request: Request<v1::VerbCall>,
     ) -> Result<Result<WireAnswer, Problem>, Status> {
         let parent = parent_of(&request);
+        if let Some(arrival) = request.extensions().get::<Arc<Work>>() {
+            arrival.note_arrived();
+        }
         let v1::VerbCall {
             verb,
             arguments,

@@ -6,15 +6,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_store::{Bucket, DepotError, RequestCounts};
+use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
 use super::Shared;
 use crate::blobs::limits::{PROBE_EVERY, QUIET_PROBE_EVERY};
-use crate::limits::SLOW_STORE;
+use crate::leadership::{ROOM_TO_LEAD_BYTES, SLOW_STORE};
 use crate::{Coordinator, TimedPart};
 
 /// The part of a member's storage that fails. Its text names no path or address: clients see it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Members exchange these by their position, so a new one goes last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StorageFault {
     /// The disk has reached its reserve.
     DiskFull,
@@ -73,6 +75,11 @@ async fn probe(
     shared: &Shared,
     passed: &mut LastGoodProbe,
 ) -> Result<(), (StorageFault, Box<dyn Error + Send + Sync>)> {
+    // The check below reports a disk whose space cannot be read.
+    if let Ok(space) = shared.replicated.local().space().await {
+        let is_nearly_full = !space.admits(ROOM_TO_LEAD_BYTES);
+        shared.coordinator.health().set_nearly_full(is_nearly_full);
+    }
     let depot = shared.replicated.local().check().await;
     depot.map_err(|error| match error {
         DepotError::DiskFull { .. } => (StorageFault::DiskFull, error.into()),

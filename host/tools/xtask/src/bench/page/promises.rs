@@ -348,7 +348,7 @@ pub(crate) const PROMISES: &[Promise] = &[
         "/slow/disk_s",
         "time from a slow disk under the leader to a task in under twice its usual time, longest for syncs of 0.5 to 10 s, s",
         Way::Alone,
-        Target::AtMost(30.0),
+        Target::AtMost(20.0),
     ),
     promise(
         "failover",

@@ -8,26 +8,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use aureole_store::HostName;
-use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use crate::limits::{
-    FITNESS_EVERY, REPORT_VALID, SLOW_LINK_SECONDS, SLOW_SECONDS, SLOW_STEP, SLOW_STORE,
-    SLOW_WINDOW,
+use crate::leadership::limits::{
+    LATEST_WINDOW, REPORT_VALID, ROUND, SLOW_LINK_SECONDS, SLOW_SECONDS, SLOW_STEP, SLOW_WINDOW,
 };
-
-/// A part that a member waits for. Members exchange these by their position, so a new one goes last.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum TimedPart {
-    /// A sync of a disk.
-    Disk,
-    /// A round trip to a majority of the members.
-    Link,
-    /// A small write to the object store, and a read.
-    ObjectStore,
-    /// The look-up of a host name.
-    Names,
-}
+use crate::leadership::report::{PartTimes, Report, SpeedReport, TimedPart};
 
 /// A part of a member or a worker that is slow.
 #[derive(Clone, Copy, Debug)]
@@ -50,37 +36,15 @@ struct SpeedState {
     own: BTreeMap<TimedPart, VecDeque<(Instant, Duration)>>,
     /// When the running test of a disk began.
     disk_test: Option<Instant>,
-    others: BTreeMap<u64, (Instant, SpeedReport)>,
+    others: BTreeMap<u64, Heard>,
     logged: Vec<TimedPart>,
 }
 
-/// What a member tells the others about its speed.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct SpeedReport {
-    /// The parts that have been slow several times.
-    pub(crate) slow: BTreeMap<TimedPart, Duration>,
-    /// The median time of each part that was measured. Release 0.1.3 sends a pessimistic time here.
-    typical: BTreeMap<TimedPart, Duration>,
-}
-
-impl TimedPart {
-    const fn slow_from(self) -> Duration {
-        match self {
-            Self::ObjectStore => SLOW_STORE,
-            _ => SLOW_STEP,
-        }
-    }
-
-    /// Its name in metrics and log lines.
-    #[must_use]
-    pub const fn label(self) -> &'static str {
-        match self {
-            Self::Disk => "disk",
-            Self::Link => "link",
-            Self::ObjectStore => "object_store",
-            Self::Names => "names",
-        }
-    }
+/// Another member's report, and when it came.
+#[derive(Clone, Debug)]
+pub(in crate::leadership) struct Heard {
+    pub(in crate::leadership) at: Instant,
+    pub(in crate::leadership) report: Report,
 }
 
 impl fmt::Display for SlowPart {
@@ -110,7 +74,7 @@ impl Speeds {
         let mut state = self.lock();
         let times = state.own.entry(part).or_default();
         match times.back_mut() {
-            Some((at, longest)) if at.elapsed() < FITNESS_EVERY => *longest = took.max(*longest),
+            Some((at, longest)) if at.elapsed() < ROUND => *longest = took.max(*longest),
             _ => {
                 times.retain(|(at, _)| at.elapsed() < SLOW_WINDOW);
                 times.push_back((Instant::now(), took));
@@ -128,7 +92,7 @@ impl Speeds {
     }
 
     /// Returns this member's report.
-    pub(crate) fn report(&self) -> SpeedReport {
+    pub(super) fn report(&self) -> SpeedReport {
         let running = self.lock().disk_test.map(|began| began.elapsed());
         if let Some(took) = running.filter(|took| *took >= SLOW_STEP) {
             self.record(TimedPart::Disk, took);
@@ -156,6 +120,28 @@ impl Speeds {
         report
     }
 
+    /// Returns the newest time of each part.
+    pub(super) fn latest(&self) -> PartTimes {
+        let state = self.lock();
+        let latest = state.own.iter().filter_map(|(&part, times)| {
+            let recent = times.iter().filter(|(at, _)| at.elapsed() < LATEST_WINDOW);
+            let longest = recent.chain(times.back()).map(|(_, took)| *took).max()?;
+            Some((part, longest))
+        });
+        latest.collect()
+    }
+
+    /// Returns the slow parts of this member, and of the voters that answer it.
+    pub(crate) fn slow_parts_of_all(&self, member: u64) -> Vec<SlowPart> {
+        let others = self.others().into_iter();
+        let mut reports = BTreeMap::from_iter(others.map(|(id, heard)| (id, heard.report.speed)));
+        reports.insert(member, self.report());
+        reports
+            .into_iter()
+            .flat_map(|(id, report)| report.slow_parts(Some(id)))
+            .collect()
+    }
+
     /// Returns this process's own slow parts. `member` is its id, if it has a coordinator.
     #[must_use]
     pub fn slow_parts(&self, member: Option<u64>) -> Vec<SlowPart> {
@@ -179,44 +165,37 @@ impl Speeds {
     }
 
     /// Keeps another member's report.
-    pub(crate) fn hear(&self, member: u64, report: SpeedReport) {
-        self.lock().others.insert(member, (Instant::now(), report));
+    pub(in crate::leadership) fn hear(&self, member: u64, report: Report) {
+        let at = Instant::now();
+        self.lock().others.insert(member, Heard { at, report });
     }
 
     /// Returns the other members' recent reports.
-    pub(crate) fn others(&self) -> BTreeMap<u64, SpeedReport> {
+    pub(in crate::leadership) fn others(&self) -> BTreeMap<u64, Heard> {
         let others = &mut self.lock().others;
-        others.retain(|_, (at, _)| at.elapsed() < REPORT_VALID);
-        others
-            .iter()
-            .map(|(id, (_, report))| (*id, report.clone()))
-            .collect()
+        others.retain(|_, heard| heard.at.elapsed() < REPORT_VALID);
+        others.clone()
     }
 
-    /// Returns whether any member has recently found this part slow. All then test theirs often, so that a
-    /// leader can choose its heir.
+    /// Returns whether any member has recently found this part slow. All then test theirs often, so that a leader
+    /// learns whether the fault is its own.
     #[must_use]
     pub fn is_in_doubt(&self, part: TimedPart) -> bool {
+        let is_slow = |speed: &SpeedReport, latest: &PartTimes| {
+            let latest = latest.get(&part);
+            speed.slow.contains_key(&part) || latest.is_some_and(|took| *took >= part.slow_from())
+        };
         let others = self.others();
-        let is_slow = |report: &SpeedReport| report.slow.contains_key(&part);
-        !others.is_empty() && (is_slow(&self.report()) || others.values().any(is_slow))
+        let mut reports = others.values().map(|heard| &heard.report);
+        !others.is_empty()
+            && (is_slow(&self.report(), &self.latest())
+                || reports.any(|report| is_slow(&report.speed, &report.condition.latest)))
     }
 }
 
 impl SpeedReport {
-    /// Estimates for how many half seconds a submission would typically wait if this member led. Equal machines
-    /// differ by less than one.
-    pub(crate) fn delay(&self) -> u128 {
-        let waits = self.typical.iter().map(|(part, time)| match part {
-            TimedPart::Disk | TimedPart::Link => 3 * time.as_millis(),
-            TimedPart::ObjectStore => time.as_millis() / 2,
-            TimedPart::Names => 0,
-        });
-        waits.sum::<u128>() / 500
-    }
-
     /// Lists the slow parts of the member that made this report.
-    pub(crate) fn slow_parts(self, member: Option<u64>) -> impl Iterator<Item = SlowPart> {
+    fn slow_parts(self, member: Option<u64>) -> impl Iterator<Item = SlowPart> {
         self.slow.into_iter().map(move |(part, takes)| SlowPart {
             member,
             part,
@@ -228,24 +207,43 @@ impl SpeedReport {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::leadership::successor::delay;
 
     /// Gives a disk a time in milliseconds for each second of a minute.
-    async fn report(millis: impl Fn(u64) -> u64) -> SpeedReport {
+    async fn report(millis: impl Fn(u64) -> u64) -> Report {
         let speeds = Speeds::default();
         for second in 0..60 {
             speeds.record(TimedPart::Disk, Duration::from_millis(millis(second)));
-            tokio::time::advance(FITNESS_EVERY).await;
+            tokio::time::advance(ROUND).await;
         }
-        speeds.report()
+        let mut report = Report {
+            speed: speeds.report(),
+            ..Report::default()
+        };
+        report.condition.latest = speeds.latest();
+        report
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_disk_that_stalls_now_and_then_is_named_but_does_not_spoil_an_heir() {
         let stalls = report(|second| if second % 10 < 2 { 2000 } else { 5 }).await;
-        assert_eq!((stalls.slow.len(), stalls.delay()), (1, 0));
+        assert_eq!((stalls.speed.slow.len(), delay(&stalls)), (1, 0));
         let slow = report(|_| 500).await;
-        assert_eq!((slow.slow.len(), slow.delay()), (1, 3));
+        assert_eq!((slow.speed.slow.len(), delay(&slow)), (1, 3));
         let busy = report(|_| 150).await;
-        assert_eq!((busy.slow.len(), busy.delay()), (0, 0));
+        assert_eq!((busy.speed.slow.len(), delay(&busy)), (0, 0));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn one_slow_sync_on_another_member_puts_the_disk_in_doubt() {
+        let other = Speeds::default();
+        other.record(TimedPart::Disk, SLOW_STEP);
+        let speeds = Speeds::default();
+        let mut report = Report::default();
+        speeds.hear(2, report.clone());
+        assert!(!speeds.is_in_doubt(TimedPart::Disk));
+        report.condition.latest = other.latest();
+        speeds.hear(2, report);
+        assert!(speeds.is_in_doubt(TimedPart::Disk));
     }
 }
