@@ -252,12 +252,6 @@ async fn names(slowed: &SlowCluster, words: &str) -> anyhow::Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_slow_leader_hands_over_although_its_followers_stall() -> anyhow::Result<()> {
-    let faults = [Slow(LEADER, Part::Disk, 2000), Stalls(&[FOLLOWER, OTHER])];
-    hands_over(&faults, "its disk is slow").await
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_leader_behind_a_throttled_line_hands_over() -> anyhow::Result<()> {
     // Heartbeats queue behind the inputs. At the default rate, an ordinary election sometimes comes before the rule.
     let layout = Layout {

@@ -183,7 +183,7 @@ impl Gauge {
         if !is_slow && self.slow_seconds == 0 && self.reported[2] == FAST {
             return;
         }
-        self.slow_seconds = (self.slow_seconds << 1 | u32::from(is_slow)) & ((1 << WINDOW) - 1);
+        self.slow_seconds = ((self.slow_seconds << 1) | u32::from(is_slow)) & ((1 << WINDOW) - 1);
         if is_slow {
             self.slow_millis = millis;
         }
