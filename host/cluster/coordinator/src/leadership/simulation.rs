@@ -253,7 +253,8 @@ fn under_every_pair_of_faults_changes_are_few_and_go_to_a_better_member() {
         // Member 2 is the first choice of a leader that knows no difference.
         faults.extend([0, 2].map(|member| (fault, Scope::Member(member))));
     }
-    faults.extend(SHARED.map(|fault| (fault, Scope::All)));
+    let of_all = SHARED.into_iter().chain(DECEPTIVE);
+    faults.extend(of_all.map(|fault| (fault, Scope::All)));
     let mut pairs = Vec::new();
     for (at, second) in faults.iter().enumerate() {
         pairs.extend(faults[..at].iter().map(|first| [*first, *second]));

@@ -119,7 +119,7 @@ impl Trials {
     }
 
     /// Returns the turn of a trial for a reason that has held for so many rounds. If the reason came back right after
-    /// the last trial, that one has not helped, and its pause becomes the long one.
+    /// a hand-over, the last trial of its kind has not helped, and its pause becomes the long one.
     pub(super) fn next(&mut self, reason: HandOverReason, lasted: u32) -> Turn {
         let first = Turn { wait: 0, count: 1 };
         let Some(kind) = Kind::of(reason) else {
@@ -131,7 +131,13 @@ impl Trials {
         let age = self.rounds_since(last.round);
         // One cause makes several kinds of work late, whereas two measured reasons are two faults.
         let is_same = last.trial.reason == reason || !matches!(kind, Kind::Measured);
-        if is_same && age.saturating_sub(lasted) <= RELAPSE_ROUNDS {
+        // A trial of another kind may have come between. Two faults would otherwise pass the leadership to and fro.
+        let mut newest = last.round;
+        for other in self.last.iter().flatten() {
+            newest = newest.max(other.round);
+        }
+        let is_back = self.rounds_since(newest).saturating_sub(lasted) <= RELAPSE_ROUNDS;
+        if is_same && is_back && age < LONG_PAUSE {
             last.trial.count = last.trial.count.max(FIRST_LONG);
             self.last[kind as usize] = Some(last);
         }
