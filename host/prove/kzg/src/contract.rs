@@ -10,6 +10,7 @@
 mod assemble;
 mod compact;
 mod cost;
+mod loops;
 mod solidity;
 mod yul;
 
@@ -29,7 +30,7 @@ use snark_verifier::{
     verifier::{SnarkVerifier as _, plonk::PlonkVerifier},
 };
 
-use self::{cost::Cost, solidity::SourceFile, yul::Program};
+use self::{cost::Cost, loops::Loops, solidity::SourceFile, yul::Program};
 use crate::{
     CONTRACT_BYTES_MAX, Error, Origin, ProofFormat, VerifyingKeys,
     accumulator::{self, Limbs, Scheme},
@@ -85,6 +86,25 @@ struct Code {
     calldata_bytes: u64,
     /// Field elements in the calldata. The contract checks each.
     numbers: u64,
+    /// Gas of the loops over the public inputs, which the source does not show.
+    loop_gas: u64,
+}
+
+/// How a contract reads the public inputs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Inputs {
+    /// With code for each, as snark-verifier writes it.
+    OneByOne,
+    /// With code whose size does not depend on their number.
+    InLoops,
+}
+
+/// A verifier as bytecode, with its source.
+struct Assembled {
+    program: Program,
+    bytecode: Vec<u8>,
+    calldata_bytes: u64,
+    gas: u64,
 }
 
 // === impl VerifyingKeys ===
@@ -122,25 +142,21 @@ impl<O: Origin> VerifyingKeys<O> {
 
     /// Writes the contract, with at most this many bytes of code if possible.
     fn contract_within(&self, witnesses: u32, most_bytes: u64) -> Result<Contract, Error> {
-        let Code {
-            source,
-            calldata_bytes,
-            numbers,
-        } = self.code(witnesses)?;
-        let mut gas = Cost::of(&source, calldata_bytes, numbers, 0).gas;
-        let mut program = Program {
-            code: source,
-            table: Vec::new(),
-        };
-        let mut bytecode = assemble::bytecode(&program).ok_or(Error::Contract)?;
-        // The rewrite only estimates sizes.
-        let aim = most_bytes - most_bytes / 100;
-        if length(bytecode.len()) > most_bytes
-            && let Some(smaller) = compact::rewrite(&program.code, calldata_bytes, numbers, aim)
-        {
-            (program, gas) = smaller;
-            bytecode = assemble::bytecode(&program).ok_or(Error::Contract)?;
+        // Users compare deployed contracts with generated ones, so one that fits without loops must stay as it is.
+        let mut assembled = self
+            .code(witnesses, Inputs::OneByOne)?
+            .assemble(most_bytes)?;
+        if length(assembled.bytecode.len()) > most_bytes {
+            assembled = self
+                .code(witnesses, Inputs::InLoops)?
+                .assemble(most_bytes)?;
         }
+        let Assembled {
+            program,
+            bytecode,
+            calldata_bytes,
+            mut gas,
+        } = assembled;
         if self.circuit().circuit().accumulator.is_some() {
             gas -= u64::from(witnesses) * cost::ACCUMULATOR_ZEROS_GAS;
         }
@@ -162,19 +178,22 @@ impl<O: Origin> VerifyingKeys<O> {
     }
 
     /// The generated code with our checks.
-    fn code(&self, witnesses: u32) -> Result<Code, Error> {
+    fn code(&self, witnesses: u32, form: Inputs) -> Result<Code, Error> {
         let inputs = &self.circuit().shape().instance_lengths;
         let inputs: Vec<usize> = inputs.iter().map(|length| *length as usize).collect();
         let inputs_bytes = u64::from(witnesses) * length(inputs.iter().sum()) * SCALAR_BYTES;
-        let source = guard("writing a contract", || {
+        let (source, loops) = guard("writing a contract", || {
             generate(
                 self.params().halo2(),
                 self.halo2(),
                 &inputs,
                 witnesses as usize,
                 accumulator::cells(self.circuit().circuit()),
+                form,
             )
         })?;
+        let loop_gas = loops.gas;
+        let source = loops.insert(&source).ok_or(Error::Contract)?;
 
         let parts = ProofLayout::of(self.halo2(), witnesses);
         let calldata_bytes = inputs_bytes + parts.bytes(ProofFormat::Evm);
@@ -214,6 +233,7 @@ impl<O: Origin> VerifyingKeys<O> {
             source: source.concat(),
             calldata_bytes,
             numbers: (inputs_bytes + end - start) / SCALAR_BYTES,
+            loop_gas,
         })
     }
 
@@ -228,14 +248,49 @@ impl<O: Origin> VerifyingKeys<O> {
     }
 }
 
-/// snark-verifier's code. Not generic, so that it is compiled in this crate alone.
+// === impl Code ===
+
+impl Code {
+    /// Assembles the code, in the compact form if it has more than `most_bytes` otherwise.
+    fn assemble(self, most_bytes: u64) -> Result<Assembled, Error> {
+        let Self {
+            source,
+            calldata_bytes,
+            numbers,
+            loop_gas,
+        } = self;
+        let mut gas = Cost::of(&source, calldata_bytes, numbers, 0).gas;
+        let mut program = Program {
+            code: source,
+            table: Vec::new(),
+        };
+        let mut bytecode = assemble::bytecode(&program).ok_or(Error::Contract)?;
+        // The rewrite only estimates sizes.
+        let aim = most_bytes - most_bytes / 100;
+        if length(bytecode.len()) > most_bytes
+            && let Some(smaller) = compact::rewrite(&program.code, calldata_bytes, numbers, aim)
+        {
+            (program, gas) = smaller;
+            bytecode = assemble::bytecode(&program).ok_or(Error::Contract)?;
+        }
+        Ok(Assembled {
+            program,
+            bytecode,
+            calldata_bytes,
+            gas: gas + loop_gas,
+        })
+    }
+}
+
+/// snark-verifier's code, and the loops that belong into it. Not generic, so that it is compiled in this crate alone.
 fn generate(
     params: &ParamsKZG<Bn256>,
     key: &VerifyingKey<G1Affine>,
     inputs: &[usize],
     witnesses: usize,
     accumulator: Option<Vec<(usize, usize)>>,
-) -> String {
+    form: Inputs,
+) -> (String, Loops) {
     let config = Config::kzg()
         .with_num_instance(inputs.to_vec())
         .with_accumulator_indices(accumulator)
@@ -253,14 +308,23 @@ fn generate(
     }
     let key = accumulator::deciding_key(params);
     let loader = EvmLoader::new::<Fq, Fr>();
-    let protocol = protocol.loaded(&loader);
+    let mut protocol = protocol.loaded(&loader);
     let mut transcript = EvmTranscript::<_, Rc<EvmLoader>, _, _>::new(&loader);
-    let instances = transcript.load_instances(inputs.repeat(witnesses));
-    let verified = Verifier::read_proof(&key, &protocol, &instances, &mut transcript)
-        .and_then(|proof| Verifier::verify(&key, &protocol, &instances, &proof));
+    let inputs_address = loader.allocate(0);
+    let mut instances = transcript.load_instances(inputs.repeat(witnesses));
+    let mut loops = Loops::default();
+    let read = Verifier::read_proof(&key, &protocol, &instances, &mut transcript);
+    let verified = read.and_then(|mut proof| {
+        if form == Inputs::InLoops {
+            loops.copy_inputs(inputs_address, instances.iter().map(Vec::len).sum());
+            loops.evaluate_columns(&loader, &mut protocol, &mut proof);
+            instances.iter_mut().for_each(Vec::clear);
+        }
+        Verifier::verify(&key, &protocol, &instances, &proof)
+    });
     // Both only write code. Their results stand for what that code computes.
     assert!(verified.is_ok(), "{verified:?}");
-    loader.solidity_code()
+    (loader.solidity_code(), loops)
 }
 
 /// Adds zero times a polynomial of this degree, made of a column.

@@ -71,6 +71,7 @@ fn opcode(name: &str) -> Option<u8> {
         "callvalue" => 0x34,
         "calldataload" => 0x35,
         "calldatasize" => 0x36,
+        "calldatacopy" => 0x37,
         "datacopy" => 0x39,
         "mload" => 0x51,
         "mstore" => 0x52,

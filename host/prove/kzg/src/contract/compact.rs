@@ -9,6 +9,7 @@ use std::{collections::HashMap, iter::Peekable};
 use super::{
     LEAVE,
     cost::Cost,
+    loops::LAST_SUM,
     yul::{Expression, Program, Tokens},
 };
 
@@ -119,7 +120,7 @@ pub(super) fn rewrite(
     most_bytes: u64,
 ) -> Option<(Program, u64)> {
     let rest = source.strip_prefix('{')?;
-    let read = rest.rfind(LAST_READ)?;
+    let read = rest.rfind(LAST_SUM).or_else(|| rest.rfind(LAST_READ))?;
     let end = read + rest.get(read..)?.find('}')? + 1;
     let (reading, rest) = rest.split_at_checked(end)?;
     let last = rest.find(HASH).or_else(|| rest.find(PAIRING))?;

@@ -184,9 +184,47 @@ fn names_that_solidity_refuses_get_an_underscore() {
 }
 
 #[test]
-fn thousands_of_public_inputs_give_a_size_that_can_be_refused() {
-    let contract = contract_with(12, &[PublicInput::new("values", 0, 4000)]);
-    assert!(contract.code_bytes > CONTRACT_BYTES_MAX);
+fn a_contract_for_thousands_of_public_inputs_fits_ethereum_and_refuses_each_wrong_one() {
+    for (k, count) in [(9, 256), (12, 4000)] {
+        let power = Power {
+            exponent: 3,
+            secret: Some(7),
+            claim: None,
+        };
+        let mut instance = power.instance();
+        instance[0].extend((1..count).map(|row| -Fr::from(row)));
+        let recorded = Arc::new(record::circuit(&power, k, &instance, false));
+        let params = Arc::new(Params::make_forgeable(k).unwrap());
+        let proving = ProvingKeys::new(recorded, params).unwrap();
+        let witness = record::witness(&power, &instance);
+        let proof = proving.prove(&witness, ProofFormat::Evm).unwrap();
+        let keys = proving.verifying();
+        let contract = keys.contract().unwrap();
+        assert!(contract.code_bytes <= CONTRACT_BYTES_MAX);
+
+        let right = keys.calldata(&witness.public_inputs, &proof).unwrap();
+        let mut calls = vec![right.clone()];
+        for row in [0, 1, count / 2, count - 1].map(|row| 32 * row as usize) {
+            let mut changed = right.clone();
+            changed[row + 31] ^= 2;
+            calls.extend([changed, with_modulus_added(&right, row)]);
+        }
+        let gas = call(&contract, &calls);
+        assert!(gas[0].is_some(), "{count}");
+        assert!(gas[1..].iter().all(Option::is_none), "{count}: {gas:?}");
+    }
+}
+
+#[test]
+fn a_contract_that_fits_without_loops_has_none() {
+    for (count, has_loops) in [(1, false), (100, false), (256, true)] {
+        let contract = contract_with(9, &[PublicInput::new("values", 0, count)]);
+        assert_eq!(
+            contract.source.contains("calldatacopy"),
+            has_loops,
+            "{count}"
+        );
+    }
 }
 
 /// Adds the modulus to the big-endian number that begins there.
