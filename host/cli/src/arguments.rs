@@ -136,8 +136,9 @@ pub(crate) enum Command {
   aureole prove merkle --input input.json --file proof.json
   aureole prove --local range --example --file proof.json")]
     Prove(Prove),
-    #[command(after_help = "Example:
-  aureole verify proof.json")]
+    #[command(after_help = "Examples:
+  aureole verify proof.json
+  aureole verify small.json --key key.json")]
     Verify(Verify),
     /// Submit, list, show, watch and cancel tasks
     #[command(subcommand)]
@@ -162,7 +163,7 @@ pub(crate) enum Command {
     /// Show and check receipts; audit the log of accepted proofs
     #[command(subcommand)]
     Receipts(Receipts),
-    /// Publish, rotate and revoke verifying keys
+    /// Export, publish, rotate and revoke verifying keys
     #[command(subcommand)]
     VerifyingKey(VerifyingKey),
     /// List workers, and lift a worker's quarantine
@@ -408,7 +409,7 @@ pub(crate) struct Prove {
     #[command(flatten)]
     pub(crate) to: Destination,
     /// Chain whose contracts are to verify the proof. The plugin must be built for it
-    #[arg(long = "for", value_name = "CHAIN", conflicts_with = "local")]
+    #[arg(long = "for", value_name = "CHAIN")]
     pub(crate) chain: Option<Chain>,
     /// Priority from 0 to 9; tasks with a higher one run first
     #[arg(long, value_name = "N", conflicts_with = "local")]
@@ -451,8 +452,9 @@ pub(crate) struct Verify {
     /// Files or folders written by `aureole prove` or `aureole task bundle`
     #[arg(required = true, value_name = "BUNDLE")]
     pub(crate) bundles: Vec<PathBuf>,
-    /// Accept only this verifying key: 64 hex digits. A large circuit's is then read from the bundle
-    #[arg(long, visible_alias = "verifying-key", value_name = "DIGEST")]
+    /// Accept only this verifying key: its digest of 64 hex digits, or a file of `aureole verifying-key export`. A
+    /// small proof file needs the file
+    #[arg(long, visible_alias = "verifying-key", value_name = "DIGEST|FILE")]
     pub(crate) key: Option<String>,
     /// Accept only this value of a public input, such as lo=18; may be given several times
     #[arg(long, value_name = "NAME=VALUE", conflicts_with = "on_node")]

@@ -7,10 +7,11 @@
 //! | `circuit-params.json` | the plugin's parameters, by which a node finds the circuit; optional |
 //! | `proof.bin` | the proof |
 //! | `calldata.hex` | of proofs for Ethereum: what to call the contract with |
+//! | `public.json` | of proofs over BN254: the public inputs as snarkjs lists them; optional |
 //! | `verifying-key.hex` | of large circuits for Ethereum: the key that the node has stored; optional |
 //!
-//! The content of a bundle is not trusted: the key is rebuilt from the circuit, and the digests and
-//! the calldata are calculated again. The stored key is read only if the user names its digest.
+//! The content of a bundle is not trusted: the key is rebuilt from the circuit, and the digests,
+//! the calldata and `public.json` are calculated again. The stored key is read only if the user names its digest.
 
 mod destination;
 pub(crate) mod file;
@@ -29,6 +30,7 @@ use aureole_ir::{Backend, Circuit, FieldElement, parse_element};
 use aureole_proof_file::ProofFile;
 use aureole_worker_engine::together;
 use clap::ValueEnum;
+use num_bigint::BigUint;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -38,6 +40,8 @@ use crate::print;
 
 /// The file with the bytes to call a contract with.
 pub(crate) const CALLDATA: &str = "calldata.hex";
+/// The file with the public inputs in decimal, in the order of the instance cells.
+const PUBLIC_SIGNALS: &str = "public.json";
 /// The file with the plugin's parameters. Released programs refuse unknown fields in `bundle.json`.
 const PARAMS: &str = "circuit-params.json";
 /// The file with a large circuit's verifying key.
@@ -98,10 +102,13 @@ pub(crate) enum Chain {
 #[derive(Debug)]
 pub(crate) struct Bundle {
     pub(crate) manifest: Manifest,
+    /// Of a small proof file, only the marker for several inputs.
     pub(crate) circuit: Vec<u8>,
     pub(crate) proof: Vec<u8>,
     /// What to call the circuit's contract on Ethereum with, in hex.
     pub(crate) calldata: Option<String>,
+    /// The `public.json` that the folder had. [`Bundle::write`] makes its own.
+    pub(crate) public_signals: Option<Vec<u8>>,
     /// The parameters that the bundle's maker gave the plugin. Only a node can check them.
     pub(crate) params: Option<Value>,
     /// The verifying key in hex. Its maker may have taken it from another circuit.
@@ -224,8 +231,18 @@ impl Bundle {
         together::split(&self.circuit).0
     }
 
+    /// Whether it is a proof file without its circuit.
+    pub(crate) fn is_small(&self) -> bool {
+        let file = self.file.as_ref();
+        file.is_some_and(|file| file.circuit.is_absent())
+    }
+
     /// Decodes the circuit. It is not checked yet.
     pub(crate) fn decode(&self) -> anyhow::Result<Circuit> {
+        ensure!(
+            !self.is_small(),
+            "this small proof file lacks its circuit, which this command needs: get the whole file"
+        );
         Circuit::decode(together::split(&self.circuit).1).context("circuit.bin is not a circuit")
     }
 
@@ -242,7 +259,14 @@ impl Bundle {
             .with_context(|| format!("could not create the folder {}", folder.display()))?;
         let manifest = self.manifest.order.pretty(&self.manifest)?.into_bytes();
         let params = self.params.as_ref().map(|params| format!("{params}\n"));
+        let signals = self.manifest.kzg.as_ref().map(|_| {
+            let signals = self.signals(&self.decode()?)?;
+            // As `JSON.stringify(signals, null, 1)` writes them.
+            anyhow::Ok(serde_json::to_string_pretty(&signals)?.replace("\n  ", "\n "))
+        });
+        let signals = signals.transpose()?;
         for (name, bytes) in [
+            (PUBLIC_SIGNALS, signals.as_deref().map(str::as_bytes)),
             // Without a line end, which ethers and viem refuse.
             (CALLDATA, self.calldata.as_deref().map(str::as_bytes)),
             (PARAMS, params.as_deref().map(str::as_bytes)),
@@ -262,15 +286,33 @@ impl Bundle {
         Ok(())
     }
 
-    /// Says why the bundle's calldata must not be sent to a contract, if it has any.
+    /// The public inputs in decimal, in the order of the calldata.
+    fn signals(&self, circuit: &Circuit) -> anyhow::Result<Vec<String>> {
+        let flat = self.flat_public_inputs(circuit)?;
+        let words = together::calldata(&circuit.public_inputs, &flat, &[]);
+        let numbers = words.chunks(32).map(BigUint::from_bytes_be);
+        Ok(numbers.map(|number| number.to_string()).collect())
+    }
+
+    /// Says why the bundle's calldata or its `public.json` must not be used, if it has them.
     ///
     /// # Errors
     /// A circuit or public inputs that cannot be read.
     pub(crate) fn calldata_fault(&self) -> anyhow::Result<Option<String>> {
+        if self.calldata.is_none() && self.public_signals.is_none() {
+            return Ok(None);
+        }
+        let circuit = self.decode()?;
+        if let Some(found) = &self.public_signals
+            && serde_json::from_slice::<Vec<String>>(found).ok() != Some(self.signals(&circuit)?)
+        {
+            return Ok(Some(format!(
+                "{PUBLIC_SIGNALS} does not hold this bundle's public inputs: get the bundle again, or remove the file"
+            )));
+        }
         let Some(calldata) = &self.calldata else {
             return Ok(None);
         };
-        let circuit = self.decode()?;
         if Chain::of(&circuit).is_none() {
             return Ok(Some(format!(
                 "{CALLDATA} belongs to another proof, because this one is not for Ethereum: remove \
@@ -317,6 +359,7 @@ impl Bundle {
             circuit: read_bounded(&folder.join("circuit.bin"), CIRCUIT_BYTES_MAX)?,
             proof: read_bounded(&folder.join("proof.bin"), PROOF_BYTES_MAX)?,
             calldata: calldata.map(|hex| String::from_utf8_lossy(&hex).trim().to_owned()),
+            public_signals: read_optional(&folder.join(PUBLIC_SIGNALS))?,
             verifying_key: read_optional(&folder.join(VERIFYING_KEY))?,
             params: params.with_context(|| format!("{PARAMS} cannot be read as JSON"))?,
             file: None,
@@ -331,7 +374,7 @@ fn read_optional(path: &Path) -> anyhow::Result<Option<Vec<u8>>> {
     }
 }
 
-fn read_bounded(path: &Path, bytes_max: u64) -> anyhow::Result<Vec<u8>> {
+pub(crate) fn read_bounded(path: &Path, bytes_max: u64) -> anyhow::Result<Vec<u8>> {
     let shown = print::foreign(path.display());
     let unreadable = || format!("could not read {shown}");
     let found = fs::metadata(path).with_context(unreadable)?;

@@ -35,7 +35,7 @@ mod task;
 mod top;
 mod unsatisfied;
 mod verify;
-mod verifying_key;
+pub(crate) mod verifying_key;
 mod webhook;
 mod worker;
 

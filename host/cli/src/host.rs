@@ -421,27 +421,13 @@ pub(crate) fn failure(problem: Problem) -> anyhow::Error {
 }
 
 /// The problem of a contract that Ethereum does not take, if it is one.
-pub(crate) fn check_contract(
-    code_bytes: u64,
-    code_bytes_max: u64,
-    public_inputs: u64,
-) -> Answer<()> {
-    /// Bytes of code for each public input, in the smallest form of a contract.
-    const INPUT_BYTES: u64 = 100;
-
+pub(crate) fn check_contract(code_bytes: u64, code_bytes_max: u64) -> Answer<()> {
     if code_bytes <= code_bytes_max {
         return Ok(());
     }
-    let advice = match public_inputs * INPUT_BYTES >= code_bytes_max / 4 {
-        true => format!(
-            "its {public_inputs} public inputs take about {INPUT_BYTES} bytes each; hash them in the \
-             circuit, and make only the hash public"
-        ),
-        false => "give the circuit fewer columns, lookups or constraints".to_owned(),
-    };
     let detail = format!(
         "the contract for this circuit would have about {code_bytes} bytes of code, and Ethereum \
-         takes at most {code_bytes_max}: {advice}"
+         takes at most {code_bytes_max}: give the circuit fewer columns, lookups or constraints"
     );
     Err(Problem::new("contract.size", detail))
 }

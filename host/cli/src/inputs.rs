@@ -9,6 +9,7 @@ use serde_json::Value;
 use crate::files;
 
 /// What one proof covers.
+#[derive(Clone)]
 pub(crate) enum Inputs {
     One(Value),
     /// The plugin's first example.
@@ -17,7 +18,7 @@ pub(crate) enum Inputs {
 }
 
 /// The lines that the inputs came from. Blank lines are skipped, so a line is not an index.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Lines {
     file: String,
     /// From 1, as editors count.

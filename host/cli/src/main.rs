@@ -14,6 +14,7 @@ mod commands;
 mod files;
 mod host;
 mod inputs;
+mod only_ceremony;
 mod order;
 mod own_keys;
 mod print;

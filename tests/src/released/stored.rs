@@ -158,8 +158,16 @@ fn verify(folder: &Path, name: &str) -> anyhow::Result<Value> {
         true => folder.join(PARAMS),
         false => params_dir()?,
     };
+    // A member's proof passes only for a named group.
+    let group = ["root", "last_index", "scope"].map(|input| {
+        let value = bundle["public_inputs"][input][0].as_str()?;
+        name.ends_with("member")
+            .then(|| format!(" --expect {input}={value}"))
+    });
+    let group = String::from_iter(group.into_iter().flatten());
     for proof in [name.to_owned(), format!("{name}.json")] {
-        let verdict = cli::aureole_with(&params, None, folder, ["verify", &proof, "--key", key])?;
+        let line = format!("verify {proof} --key {key}{group}");
+        let verdict = cli::aureole_with(&params, None, folder, line.split(' '))?;
         verdict.text().context(proof)?;
     }
     Ok(json!({"key": key, "public_inputs": bundle["public_inputs"]}))

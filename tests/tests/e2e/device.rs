@@ -15,7 +15,7 @@ use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
 /// Writes `own.params` for 2^11 rows, more than the repository has of a real ceremony. Returns their fingerprint.
-fn own_ceremony(folder: &Path) -> anyhow::Result<String> {
+pub(crate) fn own_ceremony(folder: &Path) -> anyhow::Result<String> {
     let mut file = Vec::new();
     ParamsKZG::<Bn256>::setup(11, rand_core::OsRng).write(&mut file)?;
     fs::write(folder.join("own.params"), &file)?;

@@ -56,6 +56,7 @@ mod see;
 mod services;
 mod sharing;
 mod shutdown;
+mod small_proofs;
 mod stored_key;
 mod strangers;
 mod surroundings;

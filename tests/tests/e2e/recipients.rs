@@ -166,8 +166,37 @@ async fn no_file_of_an_anonymous_plugin_names_its_task() -> anyhow::Result<()> {
             );
             assert!(!file.to_string().contains(&task), "{what}");
         }
-        assert!(users.passes("ada", "fetched.json")?);
+        let expected = expectations(&users.read("fetched.json")?);
+        assert!(users.passes("ada", &format!("fetched.json{expected}"))?);
         assert_eq!(get("receipt")?["leaf"]["task"], task);
     }
+    Ok(())
+}
+
+/// The flags that name the group and the vote of a file, if it has them.
+fn expectations(file: &Value) -> String {
+    let inputs = file["public_inputs"].as_array().into_iter().flatten();
+    let flags = inputs.filter_map(|input| {
+        let (name, value) = (input["name"].as_str()?, input["values"][0].as_str()?);
+        let is_needed = ["root", "last_index", "scope"].contains(&name);
+        is_needed.then(|| format!(" --expect {name}={value}"))
+    });
+    flags.collect()
+}
+
+#[tokio::test]
+async fn a_members_proof_passes_only_for_a_group_that_the_user_names() -> anyhow::Result<()> {
+    let users = Users::of(plugin("member")?).await?;
+    let prove = "prove member --example --file vote.json";
+    users.run("ada", prove)?.text()?;
+    let file = users.read("vote.json")?;
+    let key = file["key_digest"].as_str().context("no key")?;
+    for flags in ["", " --on-node", &format!(" --key {key}")] {
+        let ran = users.run("ada", &format!("verify vote.json{flags}"))?;
+        let is_refused =
+            ran.stdout.starts_with("NOT verified") && ran.stdout.contains("--published");
+        assert!(ran.code == Some(1) && is_refused, "{ran:?}");
+    }
+    assert!(users.passes("ada", &format!("vote.json{}", expectations(&file)))?);
     Ok(())
 }

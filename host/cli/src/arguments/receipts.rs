@@ -66,9 +66,12 @@ pub(crate) enum Receipts {
     Key,
 }
 
-/// Publish, rotate and revoke verifying keys.
+/// Export, publish, rotate and revoke verifying keys.
 #[derive(Debug, Subcommand)]
 pub(crate) enum VerifyingKey {
+    // No doc comment here: it would replace the help text of the command's own struct.
+    #[cfg(feature = "evm")]
+    Export(crate::commands::verifying_key::export::Export),
     /// List the published keys, and the revoked ones
     List,
     /// Show the keys of a name, or the key of a circuit

@@ -36,7 +36,7 @@ pub(crate) enum Task {
     },
     /// Download the proof of a finished task as a verification bundle, which `aureole verify`
     /// checks offline
-    #[command(mut_group("Destination", |group| group.required(true)))]
+    #[command(mut_group("place", |group| group.required(true)))]
     Bundle {
         /// Task id (tsk_...)
         id: String,

@@ -4,12 +4,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use clap::Args;
+use aureole_proof_file::ProofFile;
+use clap::{ArgGroup, Args};
 
 use crate::print;
 
 #[derive(Debug, Args)]
-#[group(multiple = false)]
+#[group(skip)]
+#[command(group(ArgGroup::new("place").args(["out", "file"])))]
 pub(crate) struct Destination {
     /// Folder for the verification bundle
     #[arg(short = 'o', long = "out", value_name = "DIR")]
@@ -17,14 +19,21 @@ pub(crate) struct Destination {
     /// One JSON file with all that verification needs; NAME.html is a page that verifies itself
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
+    /// Leave the circuit out of --file, which then has a few kilobytes. The recipient needs the key file of `aureole
+    /// verifying-key export`. For circuits over BN254
+    #[arg(long, requires = "file", conflicts_with = "out")]
+    small: bool,
 }
 
 impl Destination {
     /// As `--file` gives it.
     #[cfg(feature = "apps")]
     pub(crate) fn file(path: PathBuf) -> Self {
-        let (out, file) = (None, Some(path));
-        Self { out, file }
+        Self {
+            out: None,
+            file: Some(path),
+            small: false,
+        }
     }
 
     /// The folder or the file, if the proof is to be written.
@@ -40,6 +49,9 @@ impl Destination {
     /// Writes a proof file to `--file`, and makes its folder if that is missing.
     pub(crate) fn write_file(&self, proof_file: &[u8]) -> anyhow::Result<()> {
         let path = self.file.as_deref().context("give --file")?;
+        let shrink = || ProofFile::read(proof_file)?.into_small()?.write();
+        let small = self.small.then(shrink).transpose()?;
+        let proof_file = small.as_ref().map_or(proof_file, String::as_bytes);
         let page = self
             .is_page()
             .then(|| aureole_verify_page::page(Some(proof_file)));
@@ -55,6 +67,13 @@ impl Destination {
         if self.is_page() {
             return print::line(format_args!(
                 "page written; open {} in a browser",
+                path.display()
+            ));
+        }
+        if self.small {
+            return print::line(format_args!(
+                "small proof file written; verify it with `aureole verify {} --key KEY_FILE`, and write that file \
+                 once with `aureole verifying-key export`",
                 path.display()
             ));
         }

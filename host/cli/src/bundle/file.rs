@@ -18,7 +18,11 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Bundle> {
         Err(error @ (Error::Encoding | Error::Foreign(_))) => bail!(not_a_proof(path, &error)),
         read => read.with_context(|| print::foreign(path.display()))?,
     };
-    let circuit = together::mark(file.inputs, file.circuit.bytes()?.into_owned());
+    let circuit = match file.circuit.is_absent() {
+        true => Vec::new(),
+        false => file.circuit.bytes()?.into_owned(),
+    };
+    let circuit = together::mark(file.inputs, circuit);
     let named = file.public_inputs.iter();
     let named = BTreeMap::from_iter(named.map(|it| (it.name.clone(), it.values.clone())));
     ensure!(
@@ -31,6 +35,7 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Bundle> {
         circuit,
         proof: file.proof.0.clone(),
         calldata: None,
+        public_signals: None,
         params: file.params.clone(),
         verifying_key: None,
         file: Some(file),

@@ -15,7 +15,7 @@ use aureole_prover::{Values, explain};
 use super::recorded::Recorded;
 use super::{Context, read_json, unsatisfied};
 use crate::arguments::Circuit;
-use crate::{print, progress};
+use crate::{only_ceremony, print, progress};
 
 /// How long to wait for a circuit's keys.
 const PREPARATION_WAIT: Duration = Duration::from_secs(60);
@@ -112,13 +112,28 @@ pub(super) async fn ready_for(
         );
         client.circuit(circuit, PREPARATION_WAIT).await?
     } else {
-        let request = CircuitRequest {
+        let params = match params {
+            None => only_ceremony::before_request(&client, circuit).await,
+            given => given,
+        };
+        let mut request = CircuitRequest {
             plugin: circuit
                 .parse()
                 .with_context(|| format!("`{}` names no plugin", print::foreign(circuit)))?,
             params,
         };
-        client.put_circuit(&request, PREPARATION_WAIT).await?.0
+        let mut put = client.put_circuit(&request, PREPARATION_WAIT).await;
+        let problem = match &put {
+            Ok((view, _)) => view.problem.as_ref(),
+            Err(error) => error.problem(),
+        };
+        let other =
+            only_ceremony::after_refusal(&client, problem, circuit, request.params.as_ref());
+        if let Some(params) = other.await {
+            request.params = Some(params);
+            put = client.put_circuit(&request, PREPARATION_WAIT).await;
+        }
+        put?.0
     };
     spinner.finish_and_clear();
     Ok(shown)

@@ -56,10 +56,6 @@ pub(crate) async fn prove(
     let (plugin, host, recording) = (recorded.label(), &recorded.host, &recorded.recording);
     let circuit = recording.circuit.circuit();
     match (Chain::of(circuit), chain) {
-        (Some(Chain::Evm), None) => bail!(
-            "contracts on Ethereum verify the proofs of {plugin}: make them with `aureole plugin \
-             prove --for evm`"
-        ),
         // The flag also chooses the build of a crate for both fields.
         (None, Some(Chain::Evm)) if circuit.backend.transcript().is_some() => {
             print::remark(format_args!(
@@ -167,14 +163,14 @@ pub(crate) async fn prove(
             proof_for: None,
         });
     }
-    let words = proved.public_inputs.len() as u64 / 32;
-    let fits = contract.map(|it| check_contract(it.code_bytes, it.code_bytes_max, words));
+    let fits = contract.map(|cost| check_contract(cost.code_bytes, cost.code_bytes_max));
     if to.path().is_some() {
         let bundle = Bundle {
             manifest,
             circuit: recording.bytes.clone(),
             proof: proved.proof,
             calldata,
+            public_signals: None,
             verifying_key: None,
             params: Some(recording.params.clone()),
             file: None,

@@ -145,7 +145,8 @@ fn show(context: &Context, stored: &StoredParams) -> anyhow::Result<()> {
         print::line(format_args!("file        {}", stored.path.display()));
         if !name.is_default() {
             print::line(format_args!(
-                "to use it   add \"$ceremony\": \"{name}\" to a circuit's parameters"
+                "to use it   commands take it if no other ceremony serves a circuit; otherwise add \
+                 \"$ceremony\": \"{name}\" to the circuit's parameters"
             ));
         }
     })

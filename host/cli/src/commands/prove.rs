@@ -2,11 +2,12 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use anyhow::{Context as _, bail};
-use aureole_client::rest::{TaskRequest, TaskState, Timestamp, TogetherRequest};
+use anyhow::{Context as _, anyhow, bail};
+use aureole_client::rest::{Task, TaskRequest, TaskState, Timestamp, TogetherRequest};
 use aureole_client::{Problem, codes};
 use aureole_proof_file::ProofFile;
 use aureole_verify::known_plugins;
+use serde_json::Value;
 
 use super::{Context, local, read_json, task};
 use crate::arguments::{Deadline, Output, Prove};
@@ -15,10 +16,24 @@ use crate::host::check_contract;
 use crate::inputs::{self, Inputs, Lines};
 use crate::order::InputOrder;
 use crate::own_keys::PluginKey;
-use crate::print;
+use crate::{only_ceremony, print};
 
 /// How long `--example` waits for a plugin that is still being inspected.
 const EXAMPLE_WAIT: Duration = Duration::from_secs(30);
+
+/// Why a submission gave no proof.
+struct NoProof {
+    error: anyhow::Error,
+    /// The node's refusal, if that is the cause.
+    problem: Option<Box<Problem>>,
+}
+
+impl From<anyhow::Error> for NoProof {
+    fn from(error: anyhow::Error) -> Self {
+        let problem = None;
+        Self { error, problem }
+    }
+}
 
 /// Submits, follows, downloads.
 pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()> {
@@ -44,57 +59,21 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
         .plugin
         .as_deref()
         .context("give a plugin, or --local FILE.wasm")?;
-    let plugin = name
-        .parse()
-        .with_context(|| format!("`{name}` is not a plugin: expected NAME or NAME@VERSION"));
-    let plugin = Some(plugin?);
-    let (priority, deadline) = (
-        options.priority,
-        options.deadline.map(deadline).transpose()?,
-    );
     let client = context.client()?;
-    let one = |input| TaskRequest {
-        circuit: None,
-        plugin: plugin.clone(),
-        params: params.clone(),
-        input,
-        priority,
-        deadline,
+    let params = match params {
+        None => only_ceremony::before_request(&client, name).await,
+        given => given,
     };
-    let (submitted, lines) = match input {
-        Inputs::One(input) => (client.submit(&one(input)).await, Lines::default()),
-        Inputs::Example => {
-            let found = client.plugin(name, EXAMPLE_WAIT).await?;
-            let input = inputs::example(name, &found.input_schema.unwrap_or_default())?;
-            (client.submit(&one(input)).await, Lines::default())
-        }
-        Inputs::Together(inputs, lines) => {
-            let request = TogetherRequest {
-                circuit: None,
-                plugin,
-                params,
-                inputs,
-                priority,
-                deadline,
-            };
-            (client.submit_together(&request).await, lines)
-        }
+    let first = submit(context, &options, name, params.clone(), input.clone()).await;
+    let problem = first
+        .as_ref()
+        .err()
+        .and_then(|failed| failed.problem.as_deref());
+    let task = match only_ceremony::after_refusal(&client, problem, name, params.as_ref()).await {
+        Some(params) => submit(context, &options, name, Some(params), input).await,
+        None => first,
     };
-    let submitted = submitted.map_err(|error| {
-        let path = error.problem().and_then(Problem::path).map(str::to_owned);
-        lines.name(path.as_deref(), error.into())
-    })?;
-    let task = task::follow(context, &submitted.id).await?;
-    match (task.state, &task.error) {
-        (TaskState::Done, _) => {}
-        (_, Some(problem)) => {
-            return Err(lines.name(
-                problem.path(),
-                anyhow::anyhow!("task {}: {problem}", task.id),
-            ));
-        }
-        (state, None) => bail!("task {} is {state}", task.id),
-    }
+    let task = task.map_err(|failed| failed.error)?;
     let proof = task.proof.as_ref();
     let for_evm = proof.is_some_and(|proof| proof.calldata.is_some());
     if options.chain.is_some() && !for_evm {
@@ -129,11 +108,7 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
     let contract = circuit
         .contract
         .filter(|_| for_evm && context.output == Output::Text);
-    let fits = contract.map(|it| {
-        let proof_bytes = circuit.proof_bytes.unwrap_or(0);
-        let words = it.calldata_bytes.saturating_sub(proof_bytes) / 32;
-        check_contract(it.code_bytes, it.code_bytes_max, words)
-    });
+    let fits = contract.map(|cost| check_contract(cost.code_bytes, cost.code_bytes_max));
     task::show(context, task).await?;
     if context.output == Output::Text {
         options.to.announce(matches!(fits, Some(Ok(()))));
@@ -142,6 +117,67 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
         print::remark(format_args!("warning: {}", problem.detail));
     }
     Ok(())
+}
+
+/// Submits a task, and follows it until it has its proof.
+async fn submit(
+    context: &Context,
+    options: &Prove,
+    name: &str,
+    params: Option<Value>,
+    input: Inputs,
+) -> Result<Task, NoProof> {
+    let plugin = name
+        .parse()
+        .with_context(|| format!("`{name}` is not a plugin: expected NAME or NAME@VERSION"));
+    let plugin = Some(plugin?);
+    let (priority, deadline) = (
+        options.priority,
+        options.deadline.map(deadline).transpose()?,
+    );
+    let client = context.client()?;
+    let one = |input| TaskRequest {
+        circuit: None,
+        plugin: plugin.clone(),
+        params: params.clone(),
+        input,
+        priority,
+        deadline,
+    };
+    let (submitted, lines) = match input {
+        Inputs::One(input) => (client.submit(&one(input)).await, Lines::default()),
+        Inputs::Example => {
+            let found = client.plugin(name, EXAMPLE_WAIT).await;
+            let schema = found.map_err(anyhow::Error::from)?.input_schema;
+            let input = inputs::example(name, &schema.unwrap_or_default())?;
+            (client.submit(&one(input)).await, Lines::default())
+        }
+        Inputs::Together(inputs, lines) => {
+            let request = TogetherRequest {
+                circuit: None,
+                plugin,
+                params,
+                inputs,
+                priority,
+                deadline,
+            };
+            (client.submit_together(&request).await, lines)
+        }
+    };
+    let refused = |problem: Option<Problem>, error| NoProof {
+        error: lines.name(problem.as_ref().and_then(Problem::path), error),
+        problem: problem.map(Box::new),
+    };
+    let submitted = submitted.map_err(|error| refused(error.problem().cloned(), error.into()))?;
+    let task = task::follow(context, &submitted.id).await?;
+    match (task.state, &task.error) {
+        (TaskState::Done, _) => Ok(task),
+        (_, Some(problem)) => {
+            let error = anyhow!("task {}: {problem}", task.id);
+            Err(refused(Some(problem.clone()), error))
+        }
+        (state, None) => Err(anyhow!("task {} is {state}", task.id).into()),
+    }
 }
 
 /// The instant that a deadline means.
@@ -199,6 +235,7 @@ pub(super) async fn download(
         circuit: downloaded.circuit_bytes.into(),
         proof: downloaded.proof.to_vec(),
         calldata: downloaded.task.proof.and_then(|proof| proof.calldata),
+        public_signals: None,
         verifying_key: downloaded.circuit.verifying_key.map(String::into_bytes),
         params: Some(downloaded.circuit.params),
         file: None,

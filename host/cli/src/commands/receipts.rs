@@ -169,6 +169,7 @@ fn is_of(receipt: &Receipt, bundle: &Bundle) -> anyhow::Result<()> {
         Ok(())
     };
     same("proof", Digest::of(&bundle.proof).to_string(), &leaf.proof)?;
+    let circuit = bundle.decode()?;
     same(
         "circuit",
         Digest::of(&bundle.circuit).to_string(),
@@ -181,7 +182,7 @@ fn is_of(receipt: &Receipt, bundle: &Bundle) -> anyhow::Result<()> {
              bundle's"
         );
     };
-    let inputs = Digest::of(&bundle.flat_public_inputs(&bundle.decode()?)?).to_string();
+    let inputs = Digest::of(&bundle.flat_public_inputs(&circuit)?).to_string();
     same("public inputs", inputs, &opening.public_inputs)?;
     match bundle.calldata_fault()? {
         Some(fault) => bail!(fault),

@@ -65,6 +65,17 @@ impl Recorded {
         spinner.set_message("recording the circuit");
         let recording = host.recording(params).await.map_err(failure)?;
         spinner.finish_and_clear();
+        #[cfg(feature = "evm")]
+        let recording = match purpose {
+            Purpose::Real
+                if let Some(params) =
+                    crate::only_ceremony::here(&recording.circuit, &recording.params) =>
+            {
+                drop(recording);
+                host.recording(params).await.map_err(failure)?
+            }
+            _ => recording,
+        };
         Ok(Self {
             host,
             recording,

@@ -5,22 +5,61 @@ mod on_node;
 mod report;
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::process::ExitCode;
 
-use anyhow::ensure;
+use anyhow::{Context as _, ensure};
 use aureole_client::rest::{ProvedInput, Revocation};
+use aureole_proof_file::{KeyFile, limits::KEY_FILE_BYTES_MAX};
 use aureole_verify::{Outcome, Verdict};
 use serde::Serialize;
 use serde_json::json;
 
 use super::Context;
 use crate::arguments::Verify;
+use crate::bundle::read_bounded;
 use crate::order::InputOrder;
 use crate::print;
 
 /// Why a proof under a key that the user has not chosen does not pass.
 const UNKNOWN_KEY: &str = "the key is unknown, and a circuit of the sender's choice can show any value: get the key's \
                            digest from the circuit's author, and give it with --key";
+
+/// Why a proof of `member` does not pass by itself.
+const UNKNOWN_GROUP: &str = "anybody can prove membership in a group of their own: give the ballot or the group with \
+                             --published, or its `root`, `last_index` and `scope` with --expect";
+
+/// The key that `--key` names.
+enum NamedKey {
+    Digest(String),
+    File(Box<KeyFile>),
+}
+
+impl NamedKey {
+    /// 64 hex digits are always a digest, so that a sender's file of that name cannot stand in for it.
+    fn read(argument: &str) -> anyhow::Result<Self> {
+        let digits = argument.trim();
+        if digits.len() == 64 && digits.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+            return Ok(Self::Digest(digits.to_ascii_lowercase()));
+        }
+        let path = Path::new(argument);
+        ensure!(
+            path.exists(),
+            "the key that you named is not a digest, and no file has that name: write its 64 hex digits, or the \
+             path of a key file"
+        );
+        let key = KeyFile::read(&read_bounded(path, KEY_FILE_BYTES_MAX as u64)?);
+        let key = key.with_context(|| print::foreign(path.display()))?;
+        Ok(Self::File(Box::new(key)))
+    }
+
+    fn digest(&self) -> &str {
+        match self {
+            Self::Digest(digest) => digest,
+            Self::File(file) => &file.key_digest,
+        }
+    }
+}
 
 /// The result of verifying a bundle.
 #[derive(Debug, Default, Serialize)]
@@ -50,9 +89,9 @@ struct BundleVerdict {
     /// Without a node: which key was trusted, the claim, and the values as people write them.
     #[serde(skip_serializing_if = "Option::is_none")]
     verdict: Option<Verdict>,
-    /// On a node: whether the bundle alone chose the circuit.
+    /// On a node: whether the bundle alone chose the circuit, or the group.
     #[serde(skip)]
-    has_unknown_key: bool,
+    is_senders_choice: bool,
     #[serde(skip)]
     order: InputOrder,
 }
@@ -61,7 +100,8 @@ impl BundleVerdict {
     /// The first words for a proof that does not pass. Only one that was checked under a chosen key is called invalid.
     fn refusal(&self) -> &'static str {
         let outcome = self.verdict.as_ref().map(|it| it.outcome);
-        match self.unchecked || self.has_unknown_key || outcome == Some(Outcome::UnknownKey) {
+        let is_open = matches!(outcome, Some(Outcome::UnknownKey | Outcome::NotCompared));
+        match self.unchecked || self.is_senders_choice || is_open {
             true => "NOT verified",
             false => "NOT valid",
         }
@@ -70,9 +110,10 @@ impl BundleVerdict {
 
 /// Verifies; a proof that does not hold is an answer with exit code 1, not an error.
 pub(crate) async fn run(context: &Context, options: &Verify) -> anyhow::Result<ExitCode> {
+    let key = options.key.as_deref().map(NamedKey::read).transpose()?;
     let results = match options.on_node {
-        true => on_node::judge(context, options).await?,
-        false => offline::judge(context, options)?,
+        true => on_node::judge(context, options, key.as_ref().map(NamedKey::digest)).await?,
+        false => offline::judge(context, options, key)?,
     };
     let mut judged = Vec::new();
     for (result, path) in results.into_iter().zip(&options.bundles) {

@@ -1,4 +1,7 @@
-//! `aureole verifying-key`: publish, rotate, revoke.
+//! `aureole verifying-key`: export, publish, rotate, revoke.
+
+#[cfg(feature = "evm")]
+pub(crate) mod export;
 
 use aureole_client::rest;
 
@@ -8,29 +11,32 @@ use crate::print;
 
 /// Runs the verb.
 pub(crate) async fn run(context: &Context, verb: VerifyingKey) -> anyhow::Result<()> {
-    let client = context.client()?;
+    // An export may need no node.
+    let client = || context.client();
     match verb {
+        #[cfg(feature = "evm")]
+        VerifyingKey::Export(options) => export::run(context, &options).await,
         VerifyingKey::List => {
-            let listed = client.verifying_keys().await?;
+            let listed = client()?.verifying_keys().await?;
             print::result(context.output, &listed, |listed| {
                 listed.keys.iter().for_each(key);
                 listed.revocations.iter().for_each(revocation);
             })
         }
         VerifyingKey::Show { key: id } if id.starts_with("cir_") => {
-            let shown = client.circuit_key(&id).await?;
+            let shown = client()?.circuit_key(&id).await?;
             print::result(context.output, &shown, circuit_key)
         }
         VerifyingKey::Show { key: name } => {
-            let shown = client.verifying_key(&name).await?;
+            let shown = client()?.verifying_key(&name).await?;
             print::result(context.output, &shown, key)
         }
         VerifyingKey::Publish { name, circuit } => {
-            let published = client.publish_verifying_key(&name, &circuit).await?;
+            let published = client()?.publish_verifying_key(&name, &circuit).await?;
             print::result(context.output, &published, key)
         }
         VerifyingKey::Revoke { circuit, reason } => {
-            let revoked = client.revoke_verifying_key(&circuit, &reason).await?;
+            let revoked = client()?.revoke_verifying_key(&circuit, &reason).await?;
             print::result(context.output, &revoked, circuit_key)
         }
     }

@@ -82,7 +82,7 @@ pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
 
 /// Peak memory of a process that reads a stored verifying key and verifies with it.
 pub(crate) fn importing_bytes(shape: &Shape) -> u64 {
-    // halo2-axiom computes twiddles in a buffer, and writes out the selectors' columns to combine them.
+    // An upper bound: it has room for twiddles and for the selectors' columns, which `outline.rs` leaves out.
     let scratch = sum(&[
         extended_rows(shape),
         mul(shape.selectors.into(), shape.rows.into()),

@@ -43,16 +43,13 @@ pub enum Error {
         fault: ParamsFault,
     },
     /// A folder has no parameters for so many rows.
-    #[error(
-        "there are no parameters for circuits of 2^{k} rows yet: import {file} or a larger file of \
-         that ceremony{advice}"
-    )]
+    #[error("there are no parameters for circuits of 2^{k} rows yet: {advice}")]
     NoParams {
         /// The circuit's k.
         k: u32,
         /// The smallest published file that will do.
         file: String,
-        /// Other ways to get parameters, each after a semicolon.
+        /// What to run.
         advice: String,
     },
     /// A circuit names a ceremony that is not known.

@@ -3,7 +3,7 @@
 use std::{fmt, fmt::Write as _, sync::Arc};
 
 use aureole_backend::{Sieve, split_public_inputs};
-use aureole_ir::{Backend, CheckedCircuit, Field, Witness};
+use aureole_ir::{Backend, CheckedCircuit, CircuitDigest, Field, Witness};
 use halo2_axiom::{
     halo2curves::bn256::{Fr, G1Affine},
     plonk::VerifyingKey,
@@ -204,7 +204,13 @@ impl<O: Origin> VerifyingKeys<O> {
     /// Identity of the key. It includes the parameters, because their secret allows forged proofs.
     #[must_use]
     pub fn digest(&self) -> [u8; 32] {
-        digest(&self.circuit, &self.params, &self.key)
+        self.digest_for(self.circuit.digest())
+    }
+
+    /// The same for a key that was read with the [`outline`](crate::outline) of the circuit with this digest.
+    #[must_use]
+    pub fn digest_for(&self, circuit: CircuitDigest) -> [u8; 32] {
+        digest(circuit, &self.params, &self.key)
     }
 
     /// SHA-256 of the key as halo2-axiom writes it.
@@ -281,7 +287,7 @@ fn text_sha256(value: &dyn fmt::Debug) -> [u8; 32] {
 /// SHA-256 over domain, proof system, label, k, the digests of circuit and parameters, and the
 /// pinned verifying key.
 fn digest<O: Origin>(
-    circuit: &CheckedCircuit,
+    circuit: CircuitDigest,
     params: &Params<O>,
     key: &VerifyingKey<G1Affine>,
 ) -> [u8; 32] {
@@ -290,8 +296,8 @@ fn digest<O: Origin>(
         hasher.update(u32::try_from(text.len()).unwrap_or(u32::MAX).to_le_bytes());
         hasher.update(text);
     }
-    hasher.update(circuit.shape().k.to_le_bytes());
-    hasher.update(circuit.digest().0);
+    hasher.update(params.k().to_le_bytes());
+    hasher.update(circuit.0);
     hasher.update(params.digest().0);
     hasher.update(pinned_sha256(key));
     hasher.finalize().into()

@@ -10,6 +10,7 @@ mod halo2;
 mod inputs_first;
 mod keys;
 mod limits;
+mod outline;
 mod own;
 mod params;
 mod phases;
@@ -26,7 +27,8 @@ pub use backend::Halo2Kzg;
 pub use contract::{CONTRACT_ABI, Contract, SOLC_SETTINGS, SOLC_VERSION};
 pub use error::{Error, ParamsFault};
 pub use keys::{CRATES, VerifyingKeys, supports};
-pub use limits::{CONTRACT_BYTES_MAX, K_MAX, K_SLOW};
+pub use limits::{CONTRACT_BYTES_MAX, K_BUILT_IN, K_MAX, K_SLOW};
+pub use outline::outline;
 pub use params::{
     CEREMONIES, CEREMONY, Ceremony, CeremonyName, Forgeable, KnownCeremony, Origin, Params,
     ParamsDigest, ParamsDir, ParamsSource, PublishedFile, StoredParams, UnsafeSetup,

@@ -5,6 +5,9 @@
 /// It is the largest that a circuit can have. A file in halo2's form then has 4 GiB.
 pub const K_MAX: u32 = 25;
 
+/// Largest k whose parameters the program has, so that a first circuit needs no download.
+pub const K_BUILT_IN: u32 = 8;
+
 /// The least k whose parameters take seconds to cut or make. From it on, an import keeps each size
 /// that its file has, and forgeable parameters are kept on disk.
 pub const K_SLOW: u32 = 14;

@@ -141,7 +141,7 @@ impl Key {
 }
 
 /// A verifying key as `VerifyingKey::write` writes it.
-pub(crate) fn verifying_key_bytes(
+fn verifying_key_bytes(
     circuit: &CheckedCircuit,
     commitments: &KeyCommitments<Bn254>,
     compress: bool,

@@ -12,22 +12,19 @@ use std::sync::Arc;
 
 use aureole_backend::StoredKey;
 use aureole_ir::CheckedCircuit;
-use aureole_kernels::{Affine, Bn254};
-use aureole_plonk::{KeyCommitments, Selectors};
 use halo2_axiom::{
-    SerdeFormat,
     halo2curves::{
         bn256::{Bn256, Fr, G1Affine, G2Affine},
         serde::SerdeObject as _,
     },
-    plonk::VerifyingKey,
+    plonk::{Circuit as _, ConstraintSystem, VerifyingKey},
     poly::kzg::commitment::ParamsKZG,
 };
 
 use crate::{
     CeremonyName, Error, Origin, Params, ParamsDigest, ParamsSource, VerifyingKeys, halo2,
     keys::compresses_selectors,
-    own,
+    outline,
     rebuild::{Description, Rebuilt, guard},
 };
 
@@ -134,40 +131,20 @@ impl<O: Origin> VerifyingKeys<O> {
     }
 }
 
-/// Has stock halo2-axiom read the circuit's key with these commitments.
+/// The circuit's key with the bytes of [`VerifyingKeys::commitments`]. It can verify, and make no proving key.
 fn read(
     circuit: &CheckedCircuit,
     params: &ParamsKZG<Bn256>,
     points: &[u8],
 ) -> Result<VerifyingKey<G1Affine>, Error> {
-    let bytes = own::verifying_key_bytes(
-        circuit,
-        &parse(circuit, points)?,
-        compresses_selectors(circuit)?,
-    );
+    let compress = compresses_selectors(circuit)?;
+    let points = points.chunks(G1_BYTES).map(G1Affine::from_raw_bytes);
+    let points = points.collect::<Option<Vec<_>>>().ok_or(MALFORMED)?;
     let description = halo2::checked(circuit, params, Description::without_layout(circuit)?)?;
     let read = || {
-        VerifyingKey::read::<_, Rebuilt<Fr>>(
-            &mut &*bytes,
-            SerdeFormat::RawBytesUnchecked,
-            description,
-        )
+        let mut system = ConstraintSystem::default();
+        Rebuilt::<Fr>::configure_with_params(&mut system, description);
+        outline::verifying_key(circuit, system, compress, points)
     };
-    guard("reading a verifying key", read)?.map_err(|_| MALFORMED)
-}
-
-/// Reads the bytes of [`VerifyingKeys::commitments`].
-fn parse(circuit: &CheckedCircuit, points: &[u8]) -> Result<KeyCommitments<Bn254>, Error> {
-    let shape = circuit.shape();
-    let fixed_columns = shape.fixed_columns as usize + Selectors::new(circuit).columns();
-    if points.len() != G1_BYTES * (fixed_columns + shape.permutation_columns as usize) {
-        return Err(MALFORMED);
-    }
-    let points = points.chunks(G1_BYTES).map(|bytes| {
-        let G1Affine { x, y } = G1Affine::from_raw_bytes(bytes).ok_or(MALFORMED)?;
-        Ok(Some(Affine { x, y }))
-    });
-    let mut fixed = points.collect::<Result<Vec<_>, Error>>()?;
-    let permutation = fixed.split_off(fixed_columns);
-    Ok(KeyCommitments { fixed, permutation })
+    guard("reading a verifying key", read)?.ok_or(MALFORMED)
 }

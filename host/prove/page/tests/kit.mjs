@@ -47,7 +47,10 @@ export function application(modules) {
 /** The native program must accept a file under this key. */
 export function assertValid(file, key) {
   writeFileSync("proof.json", file);
-  assert.equal(aureole("verify", "proof.json", "--key", key).valid, true);
+  // A member's proof passes only for a named group.
+  const { plugin, public_inputs: inputs } = JSON.parse(file);
+  const expected = plugin.startsWith("member") ? inputs.flatMap(({ name, values }) => ["--expect", `${name}=${values}`]) : [];
+  assert.equal(aureole("verify", "proof.json", "--key", key, ...expected).valid, true);
 }
 
 export const ISOLATED = { "cross-origin-opener-policy": "same-origin", "cross-origin-embedder-policy": "require-corp" };

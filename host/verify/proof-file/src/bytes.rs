@@ -18,12 +18,13 @@ const LEVEL: u8 = 6;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Bytes(pub Vec<u8>);
 
-/// A circuit's canonical bytes. The file has them compressed with zlib.
+/// A circuit's canonical bytes. The file has them compressed with zlib. A small proof file has none.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CircuitBytes(Form);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Form {
+    Absent,
     Plain(Vec<u8>),
     Compressed(Bytes),
 }
@@ -58,12 +59,24 @@ impl CircuitBytes {
         Self(Form::Compressed(Bytes(compress_to_vec_zlib(bytes, LEVEL))))
     }
 
+    /// The member of a small proof file.
+    pub(crate) fn absent() -> Self {
+        Self(Form::Absent)
+    }
+
+    /// Whether the file is a small one, which only a key file can verify.
+    #[must_use]
+    pub fn is_absent(&self) -> bool {
+        self.0 == Form::Absent
+    }
+
     /// The canonical bytes.
     ///
     /// # Errors
-    /// [`Error::Compression`] or [`Error::CircuitTooLong`].
+    /// [`Error::NoCircuit`], [`Error::Compression`] or [`Error::CircuitTooLong`].
     pub fn bytes(&self) -> Result<Cow<'_, [u8]>, Error> {
         match &self.0 {
+            Form::Absent => Err(Error::NoCircuit),
             Form::Plain(bytes) => Ok(Cow::Borrowed(bytes)),
             Form::Compressed(Bytes(bytes)) => expand(bytes, CIRCUIT_BYTES_MAX).map(Cow::Owned),
         }
@@ -80,6 +93,7 @@ fn expand(bytes: &[u8], bytes_max: usize) -> Result<Vec<u8>, Error> {
 impl Serialize for CircuitBytes {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match &self.0 {
+            Form::Absent => serializer.serialize_none(),
             Form::Plain(bytes) if bytes.len() > CIRCUIT_BYTES_MAX => {
                 Err(serde::ser::Error::custom(Error::CircuitTooLong))
             }

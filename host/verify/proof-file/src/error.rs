@@ -38,4 +38,16 @@ pub enum Error {
         "the proof file's `circuit` has more than {CIRCUIT_BYTES_MAX} bytes: use a folder for so large a circuit"
     )]
     CircuitTooLong,
+    /// The file is a small one, and its circuit was asked for.
+    #[error(
+        "this small proof file lacks its circuit, so it needs the circuit's key file: get that from the circuit's \
+         author, and not with the proof"
+    )]
+    NoCircuit,
+    /// The file is not of a proof over BN254.
+    #[error("only a proof over BN254 has a small file: send the whole file")]
+    NoSmallForm,
+    /// A key file is of another kind, or damaged.
+    #[error("the key file cannot be used: {0}; write one with `aureole verifying-key export`")]
+    KeyFile(String),
 }

@@ -51,7 +51,11 @@ pub struct ProofFile {
     /// For Ethereum: the verifying key, which replaces the ceremony's file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verifying_key: Option<Bytes>,
-    /// The circuit's canonical bytes, without the marker for several inputs.
+    /// The circuit's canonical bytes, without the marker for several inputs. A small file lacks them.
+    #[serde(
+        default = "CircuitBytes::absent",
+        skip_serializing_if = "CircuitBytes::is_absent"
+    )]
     pub circuit: CircuitBytes,
 }
 
@@ -78,8 +82,8 @@ pub struct Revocation {
 /// The one member that every version of the format has.
 #[derive(Deserialize)]
 #[serde(expecting = "an object")]
-struct Head {
-    format: String,
+pub(crate) struct Head {
+    pub(crate) format: String,
 }
 
 // === impl ProofFile ===
@@ -111,6 +115,25 @@ impl ProofFile {
             verifying_key: None,
             circuit,
         }
+    }
+
+    /// Leaves out the circuit and the key, which the recipient has in a [key file](crate::KeyFile).
+    ///
+    /// # Errors
+    /// [`Error::NoSmallForm`].
+    pub fn into_small(mut self) -> Result<Self, Error> {
+        if self.verifying_key.take().is_none() && !self.circuit.is_absent() {
+            return Err(Error::NoSmallForm);
+        }
+        self.circuit = CircuitBytes::absent();
+        // The 256 bits of a hash would take 20 kB with their leading zeros.
+        let inputs = self.public_inputs.iter_mut();
+        for value in inputs.flat_map(|input| &mut input.values) {
+            if let Some(digits) = value.strip_prefix("0x") {
+                *value = format!("0x{:0>1}", digits.trim_start_matches('0'));
+            }
+        }
+        Ok(self)
     }
 
     /// Reads a file in UTF-8 or UTF-16. The circuit stays compressed.

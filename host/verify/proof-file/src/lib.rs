@@ -1,11 +1,12 @@
 //! The proof file: one JSON document with all that verification needs.
 //!
-//! This crate reads and writes the file, and knows no proof system. Nothing in a file is trusted:
+//! This crate reads and writes that file and the [key file](KeyFile), and knows no proof system. Nothing in a file is trusted:
 //! `aureole-verify` says what it proves. `docs/proof-file.md` describes the format.
 
 mod bytes;
 mod error;
 mod file;
+mod key_file;
 pub mod limits;
 mod presentation;
 mod text;
@@ -13,4 +14,5 @@ mod text;
 pub use bytes::{Bytes, CircuitBytes};
 pub use error::Error;
 pub use file::{FORMAT, ProofFile, PublicInput, Revocation};
+pub use key_file::{KEY_FORMAT, KeyFile};
 pub use presentation::{Presentation, Reading};

@@ -3,6 +3,9 @@
 /// Bytes of a file. A browser holds it several times, and most files have some tens of kilobytes.
 pub const FILE_BYTES_MAX: usize = 32 << 20;
 
+/// Bytes of a key file. Most have a few kilobytes, and the largest gates that a node accepts have 2 MiB.
+pub const KEY_FILE_BYTES_MAX: usize = 8 << 20;
+
 /// Bytes of a circuit after decompression: four times the largest that a node accepts by default.
 pub const CIRCUIT_BYTES_MAX: usize = 256 << 20;
 

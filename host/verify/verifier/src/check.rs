@@ -9,9 +9,11 @@ use serde_json::Value;
 use crate::applications::Application;
 use crate::comparison::{Comparison, ComparisonFailure};
 use crate::error::quoted;
+#[cfg(feature = "evm")]
+use crate::key_file::verify as with_key_file;
 use crate::limits::WORK_DEFAULT;
 use crate::public_inputs::PublicInputs;
-use crate::verdict::UNKNOWN_KEY;
+use crate::verdict::{UNKNOWN_GROUP, UNKNOWN_KEY};
 use crate::{
     About, CeremonyUsed, Error, Options, Outcome, Parameters, Publication, Reason, ReasonCode,
     Recipient, Trust, Verdict, known, reading, receipt, work,
@@ -52,7 +54,7 @@ pub fn verify(
     verify_with(file, recipient, &Options::default(), parameters)
 }
 
-/// As [`verify`], with a published file, a key of the recipient's own, or another limit on the work.
+/// As [`verify`], with a published file, a key file, a key of the recipient's own, or another limit on the work.
 ///
 /// # Errors
 /// As [`verify`].
@@ -65,8 +67,20 @@ pub fn verify_with(
     file.check()?;
     let log_keys = receipt::log_keys(&recipient.log_keys)?;
     let max_work = options.max_work.unwrap_or(WORK_DEFAULT);
+    let key_file = options.key_file.as_ref();
+    if let Some(key) = key_file {
+        if recipient.key.is_some() {
+            return Err(Error::Recipient(
+                "give a key's digest or a key file, and not both: a digest does not vouch for all of a key file"
+                    .to_owned(),
+            ));
+        }
+        if key.key_digest != file.key_digest {
+            return Ok(Verdict::of_other_key(file));
+        }
+    }
     let circuit = {
-        let bytes = file.circuit.bytes()?;
+        let bytes = key_file.map_or(&file.circuit, |key| &key.outline).bytes()?;
         work::admit(work::of_reading(&bytes), max_work)?;
         Circuit::decode(&bytes)?
     };
@@ -80,16 +94,26 @@ pub fn verify_with(
         witnesses: witnesses.map_err(Error::key)?,
         flat: &flat,
     };
-    let found = check_proof(&statement, recipient, max_work, parameters)?;
+    let (found, circuit_digest) = match key_file {
+        Some(key) => (
+            with_key_file(&statement, key, recipient)?,
+            key.circuit_digest.to_ascii_lowercase(),
+        ),
+        None => (
+            check_proof(&statement, recipient, max_work, parameters)?,
+            circuit.digest().to_string(),
+        ),
+    };
 
     let known = found.key_digest.as_deref().and_then(|key| {
         let key_from_file = found.is_key_from_file.then_some(key);
-        known::find(&circuit.digest().to_string(), key_from_file)
+        known::find(&circuit_digest, key_from_file)
     });
-    let trust = match (&found.key_digest, &recipient.key, known) {
-        (Some(_), Some(_), _) => Trust::Named,
-        (_, _, Some(_)) => Trust::FirstParty,
-        (Some(key), ..) if options.own_key.as_ref() == Some(key) => Trust::Own,
+    let is_named = recipient.key.is_some() || key_file.is_some();
+    let trust = match (&found.key_digest, known) {
+        (Some(_), _) if is_named => Trust::Named,
+        (_, Some(_)) => Trust::FirstParty,
+        (Some(key), _) if options.own_key.as_ref() == Some(key) => Trust::Own,
         _ => Trust::None,
     };
     let presentation = known.map_or(&file.presentation, |(plugin, _)| &plugin.presentation);
@@ -122,6 +146,11 @@ pub fn verify_with(
         false => ReasonCode::UnknownKey,
     };
     let unmet = (!is_verified).then(|| Reason::new(code, UNKNOWN_KEY));
+    let published = publication(&proof, recipient, options).filter(|_| is_verified);
+    let has_unknown_group = published == Some(Publication::NotCompared)
+        && plugin.and_then(Application::of_plugin) == Some(Application::Member);
+    let unmet =
+        unmet.or(has_unknown_group.then(|| Reason::new(ReasonCode::Expectation, UNKNOWN_GROUP)));
     let about = |plugin: &str, params: Option<&Value>, how: &Presentation| {
         let claims = inputs.iter().filter(|_| holds).filter_map(|input| {
             let own = attached_claim.map(|template| template(input));
@@ -141,6 +170,7 @@ pub fn verify_with(
         outcome: match (holds, trust) {
             (false, _) => Outcome::Invalid,
             (true, Trust::None) => Outcome::UnknownKey,
+            (true, _) if has_unknown_group => Outcome::NotCompared,
             (true, _) => Outcome::Verified,
         },
         reason: checked.clone().err().or(unmet),
@@ -150,7 +180,7 @@ pub fn verify_with(
             .map(|(plugin, it)| about(&plugin.name, Some(&it.params), &plugin.presentation)),
         sender: about(&file.plugin, file.params.as_ref(), &file.presentation),
         expected: Vec::from_iter(recipient.expect.iter().filter(|_| is_verified).cloned()),
-        published: publication(&proof, recipient, options).filter(|_| is_verified),
+        published,
         ceremony: found.ceremony,
         receipt: checked.ok().flatten(),
         attachment: file.attachment.clone().filter(|_| attached_claim.is_none()),
@@ -207,8 +237,7 @@ fn check_proof(
                 "the key that you named is not a digest: write its 64 hex digits".to_owned(),
             ));
         }
-        let message = format!("the proof's key is {}, not the one asked for", quoted(said));
-        return Ok(Finding::refused(ReasonCode::OtherKey, message));
+        return Ok(Finding::refused(ReasonCode::OtherKey, other_key(said)));
     }
     // A named key bounds nothing: only the work shows whether the circuit has that key.
     if known::find(&statement.circuit.digest().to_string(), None).is_none() {
@@ -235,6 +264,15 @@ fn check_proof(
     })
 }
 
+#[cfg(not(feature = "evm"))]
+fn with_key_file(
+    statement: &Statement<'_>,
+    _: &aureole_proof_file::KeyFile,
+    _: &Recipient,
+) -> Result<Finding, Error> {
+    Err(Error::Backend(statement.circuit.circuit().backend.name()))
+}
+
 fn with_ipa(statement: &Statement<'_>, parameters: &dyn Parameters) -> Result<Finding, Error> {
     let Statement { file, circuit, .. } = *statement;
     let params = parameters.pasta(circuit).map_err(Error::Parameters)?;
@@ -255,6 +293,37 @@ fn revocation(file: &ProofFile) -> Option<Reason> {
     let (at, why) = (quoted(&revoked.at), quoted(&revoked.reason));
     let message = format!("the proof verifies, but its key was revoked at {at}: {why}");
     Some(Reason::new(ReasonCode::Revoked, message))
+}
+
+fn other_key(said: &str) -> String {
+    format!("the proof's key is {}, not the one asked for", quoted(said))
+}
+
+impl Verdict {
+    /// For a proof of another key than the key file's. The key file cannot name that proof's public inputs.
+    fn of_other_key(file: &ProofFile) -> Self {
+        Self {
+            outcome: Outcome::Invalid,
+            reason: Some(Reason::new(
+                ReasonCode::OtherKey,
+                other_key(&file.key_digest),
+            )),
+            trust: Trust::None,
+            key_digest: file.key_digest.clone(),
+            first_party: None,
+            sender: About {
+                plugin: file.plugin.clone(),
+                params: file.params.clone(),
+                claims: Vec::new(),
+            },
+            inputs: Vec::new(),
+            expected: Vec::new(),
+            published: None,
+            ceremony: None,
+            receipt: None,
+            attachment: None,
+        }
+    }
 }
 
 impl Finding {

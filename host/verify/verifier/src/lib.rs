@@ -13,6 +13,8 @@ mod comparison;
 mod error;
 #[cfg(feature = "evm")]
 mod evm;
+#[cfg(feature = "evm")]
+mod key_file;
 mod known;
 pub mod limits;
 mod parameters;
@@ -27,6 +29,8 @@ pub use applications::{BallotTerms, Holding, Published};
 pub use aureole_ipa::PastaParams;
 pub use check::{verify, verify_with};
 pub use error::{Cause, Error};
+#[cfg(feature = "evm")]
+pub use key_file::key_file;
 pub use known::{KnownCircuit, KnownPlugin, known_plugins};
 pub use parameters::{Computed, Parameters};
 pub use public_inputs::public_values;

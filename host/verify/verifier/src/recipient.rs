@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 
+use aureole_proof_file::KeyFile;
 use serde::{Deserialize, Serialize};
 
 use crate::error::quoted;
@@ -31,6 +32,9 @@ pub struct Options {
     pub max_work: Option<u64>,
     /// The digest of a key that the recipient has used for proofs of their own. It counts beside the first-party keys.
     pub own_key: Option<String>,
+    /// The one key to accept, in place of [`Recipient::key`]. The proof file then needs no circuit, and its own circuit
+    /// and key are not read.
+    pub key_file: Option<KeyFile>,
 }
 
 /// A value that a public input must have, for each input of the proof. As text it is `lo=18`.

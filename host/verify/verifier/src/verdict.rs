@@ -8,6 +8,9 @@ use crate::Expectation;
 pub(crate) const UNKNOWN_KEY: &str = "the key is unknown, and a circuit of the sender's choice can show any value: get \
                                       the key's digest from the circuit's author, and name it";
 
+pub(crate) const UNKNOWN_GROUP: &str = "anybody can prove membership in a group of their own: give the published \
+                                        ballot or group, or expect its `root`, `last_index` and `scope`";
+
 /// The result of verifying a file. Its strings may hold the sender's text: show them as text.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Verdict {
@@ -27,7 +30,7 @@ pub struct Verdict {
     pub inputs: Vec<Vec<PublicValue>>,
     /// The recipient's expectations, if the proof meets them under a trusted key.
     pub expected: Vec<Expectation>,
-    /// For a verified proof of a list or a group: whether it is of the published one.
+    /// For a valid proof of a list or a group: whether it is of the published one.
     pub published: Option<Publication>,
     /// For Ethereum: the ceremony that the proof relies on.
     pub ceremony: Option<CeremonyUsed>,
@@ -37,7 +40,7 @@ pub struct Verdict {
     pub attachment: Option<Value>,
 }
 
-/// The three answers.
+/// The answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
@@ -45,6 +48,8 @@ pub enum Outcome {
     Verified,
     /// The proof must not be accepted, because the sender chose its circuit, which may prove nothing.
     UnknownKey,
+    /// The proof must not be accepted yet, because it is of a group that the sender may have made up.
+    NotCompared,
     /// The proof must not be accepted.
     Invalid,
 }
@@ -94,7 +99,7 @@ pub enum ReasonCode {
     OtherKey,
     /// The recipient has not chosen the key.
     UnknownKey,
-    /// A public input has another value than the recipient expects, or its key is unknown.
+    /// A public input has another value than the recipient expects, or its key or its group is unknown.
     Expectation,
     /// The file says that its key was revoked.
     Revoked,

@@ -83,13 +83,8 @@ pub(super) async fn run(context: &Context, options: &Contract) -> anyhow::Result
     let fewer = options
         .together
         .map_or("", |_| ", or prove fewer inputs together");
-    let rows: u64 = made.inputs.iter().map(|input| u64::from(input.rows)).sum();
-    check_contract(
-        cost.code_bytes,
-        cost.code_bytes_max,
-        rows * u64::from(made.statements),
-    )
-    .map_err(|problem| anyhow!("{}{fewer}", problem.detail))?;
+    check_contract(cost.code_bytes, cost.code_bytes_max)
+        .map_err(|problem| anyhow!("{}{fewer}", problem.detail))?;
     let file = match (&options.foundry, &options.out) {
         (Some(folder), _) => {
             project(options, &made).await?.write(folder)?;

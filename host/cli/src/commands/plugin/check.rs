@@ -188,8 +188,6 @@ pub(super) async fn steps(
         findings.warn(&lint);
     }
     let prepared = &made.prepared;
-    let lengths = made.recording.circuit.shape().instance_lengths.iter();
-    let words = lengths.map(|length| u64::from(*length)).sum();
     match &prepared.report.contract {
         None => findings.take("keys", Ok(()), |()| {
             let (bytes, millis) = (prepared.proof_bytes, made.took.as_millis());
@@ -199,7 +197,7 @@ pub(super) async fn steps(
                 prepared.key_digest, prepared.pinned_sha256
             )
         }),
-        Some(cost) => findings.take(CONTRACT, check_contract(cost.code_bytes, cost.code_bytes_max, words), |()| {
+        Some(cost) => findings.take(CONTRACT, check_contract(cost.code_bytes, cost.code_bytes_max), |()| {
             format!(
                 "about {} bytes of code, of at most {}; a call has {} bytes and takes about {} gas",
                 cost.code_bytes, cost.code_bytes_max, cost.calldata_bytes, cost.gas

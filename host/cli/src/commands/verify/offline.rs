@@ -12,8 +12,9 @@ use aureole_receipts::Digest;
 use aureole_verify::{
     Cause, Options, Outcome, Parameters, PastaParams, Published, ReasonCode, Recipient,
 };
+use aureole_worker_engine::together;
 
-use super::{BundleVerdict, UNKNOWN_KEY};
+use super::{BundleVerdict, NamedKey, UNKNOWN_GROUP, UNKNOWN_KEY};
 use crate::arguments::Verify;
 use crate::bundle::{Bundle, Kzg, VERIFYING_KEY, of_each_input};
 use crate::cache::{or_temporary, params_dir};
@@ -34,6 +35,7 @@ struct UserParameters {
 pub(super) fn judge(
     context: &Context,
     options: &Verify,
+    key: Option<NamedKey>,
 ) -> anyhow::Result<Vec<anyhow::Result<BundleVerdict>>> {
     let mut demands = Options::default();
     let has_scope = options.expect.iter().any(|it| it.name == "scope");
@@ -44,9 +46,19 @@ pub(super) fn judge(
     };
     demands.published = options.published.as_deref().map(read).transpose()?;
     demands.max_work = Some(options.max_work);
+    let mut recipient = Recipient {
+        expect: options.expect.clone(),
+        log_keys: options.log_key.clone(),
+        ..Recipient::default()
+    };
+    match key {
+        Some(NamedKey::Digest(digest)) => recipient.key = Some(digest),
+        Some(NamedKey::File(file)) => demands.key_file = Some(*file),
+        None => {}
+    }
     let each = options.bundles.iter();
     Ok(each
-        .map(|path| judge_one(context, options, &demands, Bundle::read(path)?))
+        .map(|path| judge_one(context, &recipient, &demands, Bundle::read(path)?))
         .collect())
 }
 
@@ -69,7 +81,7 @@ pub(crate) fn published(path: &Path) -> anyhow::Result<Published> {
 /// Verifies a file or a folder. A key other than the expected one is an error, not a verdict.
 fn judge_one(
     context: &Context,
-    options: &Verify,
+    recipient: &Recipient,
     demands: &Options,
     mut bundle: Bundle,
 ) -> anyhow::Result<BundleVerdict> {
@@ -79,13 +91,26 @@ fn judge_one(
         "circuit.bin has the digest {digest}, bundle.json says {}",
         bundle.manifest.circuit_digest.escape_debug()
     );
+    match &demands.key_file {
+        // A folder's other files are compared by its own circuit, so that must be the key's.
+        Some(key) if bundle.file.is_none() => ensure!(
+            Digest::of(together::split(&bundle.circuit).1).to_string() == key.circuit_digest,
+            "the bundle's circuit is not the one of the key file"
+        ),
+        Some(_) => {}
+        None => ensure!(
+            !bundle.is_small(),
+            "this small proof file lacks its circuit: give the circuit's key file with --key FILE. The circuit's \
+             author writes it with `aureole verifying-key export`"
+        ),
+    }
     let calldata_fault = bundle.calldata_fault()?;
     let parameters = UserParameters {
         made_with: bundle.manifest.kzg.clone(),
         has_stored_key: bundle.verifying_key.is_some(),
     };
     // A folder's stored key counts only if the user names its digest.
-    let may_read = options.key.is_some() && parameters.made_with.is_some();
+    let may_read = recipient.key.is_some() && parameters.made_with.is_some();
     let stored = bundle.verifying_key.take().filter(|_| may_read);
     let unusable = || {
         format!(
@@ -100,13 +125,9 @@ fn judge_one(
         file.verifying_key = Some(Bytes(stored));
     }
     let recipient = Recipient {
-        key: options.key.clone(),
-        expect: options.expect.clone(),
-        log_keys: options.log_key.clone(),
         #[cfg(feature = "evm")]
         ceremonies: evm::trusted_ceremonies(&file),
-        #[cfg(not(feature = "evm"))]
-        ceremonies: Vec::new(),
+        ..recipient.clone()
     };
 
     let mut demands = demands.clone();
@@ -166,6 +187,7 @@ fn judge_one(
         revoked,
         reason: match verdict.outcome {
             Outcome::UnknownKey => Some(UNKNOWN_KEY.to_owned()),
+            Outcome::NotCompared => Some(UNKNOWN_GROUP.to_owned()),
             _ => reason.map(|reason| reason.message.clone()),
         },
         forgeable: reason.is_some_and(|reason| reason.code == ReasonCode::Forgeable),

@@ -14,10 +14,11 @@ use aureole_client::rest::{
     VerifyRequest,
 };
 use aureole_receipts::Digest;
+use aureole_verify::known_plugins;
 use aureole_worker_engine::together;
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 
-use super::{BundleVerdict, UNKNOWN_KEY, check_key};
+use super::{BundleVerdict, UNKNOWN_GROUP, UNKNOWN_KEY, check_key};
 use crate::arguments::Verify;
 use crate::bundle::{Bundle, Manifest, of_each_input};
 use crate::commands::{Context, circuit};
@@ -35,11 +36,12 @@ type Circuits = BTreeMap<(String, Option<String>, Option<u32>), Circuit>;
 pub(super) async fn judge(
     context: &Context,
     options: &Verify,
+    key: Option<&str>,
 ) -> anyhow::Result<Vec<anyhow::Result<BundleVerdict>>> {
     let client = context.client()?;
     let (mut circuits, mut claims, mut prepared) = (Circuits::new(), Claims::new(), Vec::new());
     for (place, path) in options.bundles.iter().enumerate() {
-        let one = of_bundle(prepare(context, options, path, &mut circuits).await)?;
+        let one = of_bundle(prepare(context, options, key, path, &mut circuits).await)?;
         prepared.push(one.map(|(circuit, claim, known)| {
             claims.entry(circuit).or_default().push((place, claim));
             known
@@ -54,7 +56,7 @@ pub(super) async fn judge(
             verdict.context("the node returned fewer verdicts than proofs were sent")??;
         Ok(BundleVerdict {
             valid: verdict.valid && known.reason.is_none(),
-            has_unknown_key: verdict.valid && known.has_unknown_key,
+            is_senders_choice: verdict.valid && known.is_senders_choice,
             revoked: verdict.revoked,
             reason: verdict.reason.or(known.reason),
             trusted_ceremony: verdict.trusted_ceremony,
@@ -78,6 +80,7 @@ fn of_bundle<T>(result: anyhow::Result<T>) -> anyhow::Result<anyhow::Result<T>> 
 async fn prepare(
     context: &Context,
     options: &Verify,
+    key: Option<&str>,
     path: &Path,
     circuits: &mut Circuits,
 ) -> anyhow::Result<(String, ProofClaim, BundleVerdict)> {
@@ -95,19 +98,21 @@ async fn prepare(
         }
     };
     check_circuit(circuit, name, &bundle)?;
-    check_key(&manifest.key_digest, options.key.as_deref())?;
+    check_key(&manifest.key_digest, key)?;
     let claim = ProofClaim {
         public_inputs: public_inputs(manifest),
         proof: BASE64_STANDARD.encode(&bundle.proof),
     };
-    let has_unknown_key = options.key.is_none()
-        && !is_chosen(circuit, &bundle)
-        && !is_named(context, options, circuit).await;
+    let has_unknown_key =
+        key.is_none() && !is_chosen(circuit, &bundle) && !is_named(context, options, circuit).await;
     let unknown = has_unknown_key
         .then(|| format!("{UNKNOWN_KEY}, or give the id of the node's circuit with --circuit"));
+    let unknown = unknown
+        .or(is_of_a_group(circuit, &bundle)
+            .then(|| format!("{UNKNOWN_GROUP}, in place of --on-node")));
     let known = BundleVerdict {
+        is_senders_choice: unknown.is_some(),
         reason: bundle.calldata_fault()?.or(unknown),
-        has_unknown_key,
         forgeable: circuit.is_forgeable(),
         plugin: circuit.plugin.clone(),
         order: InputOrder::of_view(circuit),
@@ -138,10 +143,33 @@ fn is_chosen(circuit: &Circuit, bundle: &Bundle) -> bool {
     let key = PluginKey {
         plugin: circuit.plugin.as_deref().unwrap_or_default(),
         component_digest: &circuit.component,
-        circuit_digest: &Digest::of(together::split(&bundle.circuit).1).to_string(),
+        circuit_digest: &circuit_digest(circuit, bundle),
         key_digest: &bundle.manifest.key_digest,
     };
     key.is_first_party() || own_keys::has(key.plugin, key.key_digest, &bundle.proof)
+}
+
+/// Whether the circuit is one of Aureole's `member` or `member-evm`.
+fn is_of_a_group(circuit: &Circuit, bundle: &Bundle) -> bool {
+    let digest = circuit_digest(circuit, bundle);
+    let name = circuit
+        .plugin
+        .as_deref()
+        .and_then(|plugin| plugin.split('@').next());
+    let mut plugins = known_plugins()
+        .iter()
+        .filter(|plugin| plugin.is_anonymous());
+    plugins.any(|plugin| {
+        name == Some(&plugin.name) || plugin.circuits.iter().any(|known| known.circuit == digest)
+    })
+}
+
+/// The digest of the bundle's circuit for one input. A small file has only the node's word for it.
+fn circuit_digest(circuit: &Circuit, bundle: &Bundle) -> String {
+    match bundle.is_small() {
+        true => circuit.circuit_digest.clone().unwrap_or_default(),
+        false => Digest::of(together::split(&bundle.circuit).1).to_string(),
+    }
 }
 
 /// The verdicts by the places of the bundles.
@@ -190,8 +218,9 @@ fn check_circuit(circuit: &Circuit, name: &str, bundle: &Bundle) -> anyhow::Resu
         manifest.circuit_digest.escape_debug()
     );
     let has = circuit.circuit_digest.as_deref().unwrap_or("none");
+    // The key's digest covers the circuit that a small file lacks.
     ensure!(
-        has == digest,
+        has == digest || bundle.is_small(),
         "the node's circuit of `{}` has the digest {has}, the bundle's {digest}: name the circuit \
          with --circuit",
         name.escape_debug()

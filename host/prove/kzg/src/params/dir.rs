@@ -20,7 +20,7 @@ use super::{
     in_file, published,
     source::Loaded,
 };
-use crate::{Error, K_SLOW};
+use crate::{Error, K_BUILT_IN, K_SLOW};
 
 /// A folder of ceremonies' parameters, and those read from it so far.
 #[derive(Debug)]
@@ -105,7 +105,7 @@ impl ParamsDir {
         self.loaded.get_or((ceremony, k), || match folder.find(k)? {
             Some(stored) if stored.k == k => folder.read(&stored, k, Ceremony),
             Some(stored) => folder.make_once(k, Ceremony, || folder.read(&stored, k, Ceremony)),
-            None if ceremony.is_default() && k <= published::POWER_MIN => built_in(k),
+            None if ceremony.is_default() && k <= K_BUILT_IN => built_in(k),
             None => Err(missing(ceremony, k)),
         })
     }
@@ -137,19 +137,20 @@ impl ParamsDir {
 }
 
 fn missing(ceremony: CeremonyName, k: u32) -> Error {
+    let file = ceremony.file(k);
     let advice = match ceremony.known() {
         Some(_) if ceremony.is_default() => format!(
-            "; `aureole params fetch {k}` downloads it; to use another ceremony, name it as \
-                 \"$ceremony\" in the circuit's parameters"
+            "run `aureole params fetch {k}`, which downloads {file}, or `aureole params import FILE` if you have a \
+             .ptau file; among several other ceremonies, name one as \"$ceremony\" in the circuit's parameters"
         ),
-        Some(_) => String::new(),
-        None => "; it is not a known ceremony, so the import needs --trust".to_owned(),
+        Some(_) => {
+            format!("run `aureole params import` with {file} or a larger file of that ceremony")
+        }
+        None => {
+            format!("run `aureole params import` with {file}, and give --trust that fingerprint")
+        }
     };
-    Error::NoParams {
-        k,
-        file: ceremony.file(k),
-        advice,
-    }
+    Error::NoParams { k, file, advice }
 }
 
 /// Parameters from the file that is part of this program.

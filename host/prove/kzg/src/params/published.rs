@@ -10,7 +10,7 @@ use crate::limits::K_MAX;
 pub const NAME: &str = "Perpetual Powers of Tau (54 contributions, Hermez beacon)";
 
 /// The least power that there is a file for.
-pub(super) const POWER_MIN: u32 = 8;
+pub(super) const POWER_MIN: u32 = crate::K_BUILT_IN;
 
 /// BLAKE2b-512 of each file, from [`POWER_MIN`] on.
 const FILES: [&str; 21] = [

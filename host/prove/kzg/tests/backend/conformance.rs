@@ -7,10 +7,11 @@ use std::{
 
 use aureole_backend::JobWitness;
 use aureole_check::check;
-use aureole_kzg::{Forgeable, Params, ProofFormat, ProvingKeys, VerifyingKeys};
+use aureole_ir::Limits;
+use aureole_kzg::{Forgeable, Params, ParamsDir, ProofFormat, ProvingKeys, VerifyingKeys};
 use halo2_axiom::{
     SerdeFormat,
-    halo2curves::{bn256::Fr, ff::Field as _},
+    halo2curves::{bn256::Fr, ff::Field as _, serde::SerdeObject as _},
     plonk::{VerifyingKey, keygen_vk_custom},
 };
 
@@ -56,6 +57,19 @@ fn random_circuits_have_the_key_of_stock_halo2_axiom_and_proofs_pass_both_ways()
     });
 }
 
+/// The stored key with the default ceremony's point, because a key with a known secret is not read.
+fn of_a_ceremony(keys: &VerifyingKeys<Forgeable>) -> Vec<u8> {
+    static POINT: OnceLock<Vec<u8>> = OnceLock::new();
+    let point = POINT.get_or_init(|| {
+        let folder = tempfile::tempdir().unwrap();
+        let params = ParamsDir::open(folder.path()).unwrap().get(1).unwrap();
+        params.halo2().s_g2().to_raw_bytes()
+    });
+    let mut stored = keys.export();
+    stored[32..160].copy_from_slice(point);
+    stored
+}
+
 fn compare(seed: u64, prove: bool) {
     let spec = Arc::new(Spec::new(seed));
     let compress = seed.is_multiple_of(3);
@@ -78,6 +92,14 @@ fn compare(seed: u64, prove: bool) {
     );
     let bytes = |key: &VerifyingKey<_>| key.to_bytes(SerdeFormat::Processed);
     assert_eq!(bytes(ours), bytes(&stock));
+    let outline = aureole_kzg::outline(&circuit)
+        .check(&Limits::default())
+        .unwrap();
+    let without_rows = VerifyingKeys::from_stored(&outline, &of_a_ceremony(&verifying)).unwrap();
+    assert_eq!(
+        without_rows.digest_for(circuit.digest()),
+        verifying.digest()
+    );
     let proving = ProvingKeys::new(circuit, Arc::clone(&params)).unwrap();
     assert_eq!(proving.digest(), verifying.digest());
     let twice = [&witness; 2].map(JobWitness::borrowed).into();

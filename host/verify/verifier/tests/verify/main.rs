@@ -9,6 +9,7 @@
 mod bundled;
 mod demands;
 mod files;
+mod key_files;
 mod verdicts;
 
 use std::path::{Path, PathBuf};

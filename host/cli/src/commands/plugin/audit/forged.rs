@@ -91,6 +91,7 @@ impl Evidence {
             circuit: recording.bytes.clone(),
             proof: proved.proof,
             calldata: None,
+            public_signals: None,
             verifying_key: None,
             params: Some(recording.params.clone()),
             file: None,

@@ -1,0 +1,75 @@
+//! Makes key files, and verifies proofs with them.
+//!
+//! A key's digest is made of the circuit's digest, the parameters' digest, and halo2's key with its gates and
+//! commitments. A key file has all three, so a verifier computes the digest again. The names of the public inputs, the
+//! accumulator and the ceremony enter that digest only through the circuit's, which needs the rows. For those the
+//! recipient trusts the file's source.
+
+use aureole_backend::{KeyDigest, circuit_limits};
+use aureole_ipa::K_MAX;
+use aureole_ir::{CheckedCircuit, CircuitDigest};
+use aureole_kzg::{CeremonyName, ParamsDigest, VerifyingKeys};
+use aureole_proof_file::{Bytes, CircuitBytes, KEY_FORMAT, KeyFile};
+
+use crate::check::{Finding, Statement};
+use crate::error::quoted;
+use crate::{Error, Recipient, evm};
+
+/// Makes the key file of a circuit over BN254. `verifying_key` has the bytes of that member of a proof file.
+///
+/// If either came from somebody else, compare the result's `key_digest` with one that you trust.
+///
+/// # Errors
+/// [`Error::Key`] for a key that does not fit the circuit, or that allows forged proofs.
+pub fn key_file(circuit: &CheckedCircuit, verifying_key: &[u8]) -> Result<KeyFile, Error> {
+    let ceremony = CeremonyName::of_stored_key(verifying_key).map_err(Error::key)?;
+    if ceremony.is_forgeable() {
+        return Err(Error::key(evm::FORGEABLE));
+    }
+    let outline = aureole_kzg::outline(circuit).check(&circuit_limits(K_MAX))?;
+    let keys = VerifyingKeys::from_stored(&outline, verifying_key).map_err(Error::key)?;
+    Ok(KeyFile {
+        format: KEY_FORMAT.to_owned(),
+        key_digest: KeyDigest(keys.digest_for(circuit.digest())).to_string(),
+        circuit_digest: circuit.digest().to_string(),
+        ceremony: ceremony.to_string(),
+        verifying_key: Bytes(verifying_key.to_vec()),
+        outline: CircuitBytes::compressed(&outline.circuit().encode()),
+    })
+}
+
+/// Verifies a proof under the recipient's key. The statement's circuit is the key file's outline.
+pub(crate) fn verify(
+    statement: &Statement<'_>,
+    key: &KeyFile,
+    recipient: &Recipient,
+) -> Result<Finding, Error> {
+    let stored = &key.verifying_key.0;
+    let keys = VerifyingKeys::from_stored(statement.circuit, stored).map_err(damaged)?;
+    let circuit = ParamsDigest::from_hex(&key.circuit_digest)
+        .ok_or_else(|| damaged("`circuit_digest` needs 64 hex digits"))?;
+    let digest = KeyDigest(keys.digest_for(CircuitDigest(circuit.0))).to_string();
+    if digest != key.key_digest {
+        return Err(damaged("its key does not have the digest that it names"));
+    }
+    let ceremony = CeremonyName::of_stored_key(stored).map_err(damaged)?;
+    if ceremony.to_string() != key.ceremony {
+        let said = quoted(&key.ceremony);
+        return Err(damaged(format!(
+            "it names the ceremony `{said}`, and its key is of `{ceremony}`"
+        )));
+    }
+    let refusal = evm::refusal(statement.file, ceremony, ceremony);
+    if let Some(refusal) = refusal.or_else(|| evm::distrust(ceremony, recipient)) {
+        return Ok(refusal);
+    }
+    Ok(Finding {
+        key_digest: Some(digest),
+        is_key_from_file: true,
+        ..evm::judge(statement, &keys, ceremony)?
+    })
+}
+
+fn damaged(cause: impl std::fmt::Display) -> Error {
+    aureole_proof_file::Error::KeyFile(cause.to_string()).into()
+}
