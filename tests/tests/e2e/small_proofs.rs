@@ -5,12 +5,16 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use aureole_client::rest::VerifyFileRequest;
-use aureole_tests::{Node, Options, cli, fixture, params_dir, plugin};
+use aureole_tests::{Node, Options, cli, params_dir, plugin};
 use serde_json::{Value, json};
 
 use crate::device::own_ceremony;
 
-const INPUT: &str = r#"{"byte": 7, "blinding": 1}"#;
+const INPUT: &str = r#"{"message": ["7", "1"]}"#;
+
+/// A whole file with a circuit of its sender's choice.
+const LOOK_ALIKE: &str =
+    include_str!("../../../host/verify/tests/vectors/look-alike-preimage-evm.json");
 
 /// Runs a command as a user who has chosen no key yet.
 fn as_recipient(folder: &Path, line: &str) -> anyhow::Result<cli::CommandOutput> {
@@ -33,21 +37,22 @@ async fn a_small_file_passes_only_with_the_key_file_that_every_source_gives() ->
     let run = |line: &str| cli::aureole(Some(node.url()), folder, line.split(' '));
     let recipient = |line: &str| as_recipient(folder, line);
     let read = |name: &str| fs::read_to_string(folder.join(name));
-    node.upload(fixture("both-evm")?).await?;
-    fs::write(folder.join("both-evm.wasm"), fixture("both-evm")?)?;
+    node.upload(plugin("preimage-evm")?).await?;
+    fs::write(folder.join("plugin.wasm"), plugin("preimage-evm")?)?;
     fs::write(folder.join("input.json"), INPUT)?;
-    let task = run("prove both-evm --input input.json --file small.json --small --output json")?;
+    let task =
+        run("prove preimage-evm --input input.json --file small.json --small --output json")?;
     let task = task.json()?["id"].as_str().context("no id")?.to_owned();
     run(&format!("task bundle {task} --file whole.json"))?.text()?;
     run(&format!("task bundle {task} -o bundle"))?.text()?;
-    run("prove --local both-evm.wasm --input input.json --file local.json --small")?.text()?;
+    run("prove --local plugin.wasm --input input.json --file local.json --small")?.text()?;
     let small: Value = serde_json::from_str(&read("small.json")?)?;
     assert!(small["circuit"].is_null() && small["verifying_key"].is_null());
     assert!(small["receipt"].is_object() && read("small.json")?.len() < 10_000);
     let digest = small["key_digest"].as_str().context("no key")?;
 
-    run("verifying-key export both-evm -o key.json")?.text()?;
-    for source in ["both-evm.wasm", "whole.json", "bundle"] {
+    run("verifying-key export preimage-evm -o key.json")?.text()?;
+    for source in ["plugin.wasm", "whole.json", "bundle"] {
         let export = format!("verifying-key export {source} -o again.json --key {digest}");
         recipient(&export)?.text()?;
         assert_eq!(read("again.json")?, read("key.json")?, "{source}");
@@ -60,13 +65,15 @@ async fn a_small_file_passes_only_with_the_key_file_that_every_source_gives() ->
     let mut changed = small.clone();
     changed["public_inputs"][0]["values"][0] = "99".into();
     fs::write(folder.join("changed.json"), changed.to_string())?;
+    fs::write(folder.join("forged.json"), LOOK_ALIKE)?;
     let other = "0".repeat(64);
     for (line, words) in [
         ("verify changed.json --key key.json", "NOT valid"),
+        ("verify forged.json --key key.json", "not the one asked for"),
         ("verify small.json", "--key FILE"),
         (&format!("verify small.json --key {digest}"), "--key FILE"),
         ("verify small.json --key whole.json", "cannot vouch"),
-        ("verifying-key export whole.json -o no.json", "is unknown"),
+        ("verifying-key export forged.json -o no.json", "is unknown"),
         ("verifying-key export small.json -o no.json", "whole file"),
         (
             &format!("verifying-key export whole.json -o no.json --key {other}"),
@@ -89,10 +96,10 @@ fn a_bundle_lists_its_public_inputs_as_snarkjs_does_and_is_invalid_with_another_
     let folder = tempfile::tempdir()?;
     let folder = folder.path();
     let run = |line: &str| cli::aureole(None, folder, line.split(' '));
-    fs::write(folder.join("both-evm.wasm"), fixture("both-evm")?)?;
+    fs::write(folder.join("plugin.wasm"), plugin("preimage-evm")?)?;
     let inputs = [INPUT, &INPUT.replace('7', "8")].join("\n");
     fs::write(folder.join("inputs.jsonl"), inputs)?;
-    let prove = "prove --local both-evm.wasm --inputs inputs.jsonl --together -o proof";
+    let prove = "prove --local plugin.wasm --inputs inputs.jsonl --together -o proof";
     for flag in ["", " --for evm"] {
         run(&format!("{prove}{flag}"))?.text()?;
         let text = fs::read_to_string(folder.join("proof/public.json"))?;
