@@ -182,7 +182,8 @@ async function check(maxWork) {
   try {
     const file = new Uint8Array(await chosen.blob.slice(0, FILE_BYTES_MAX + 1).arrayBuffer());
     const published = await byId("published").files?.[0]?.slice(0, FILE_BYTES_MAX).text();
-    own.postMessage({ packed, recipient: [recipient, published, maxWork], file });
+    const keyFile = await byId("key-file").files?.[0]?.slice(0, FILE_BYTES_MAX).text();
+    own.postMessage({ packed, recipient: [recipient, published, maxWork, keyFile], file });
   } catch {
     finish({ error: "the file could not be read: choose it again, and not a folder" });
   }

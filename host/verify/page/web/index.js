@@ -34,12 +34,13 @@ export function useFiles(module, worker) {
  * @returns {Promise<Verdict>}
  */
 export async function verify(file, options = {}) {
-  const { signal, published, maxWork, filesUrl, ...wanted } = options;
+  const { signal, published, keyFile, maxWork, filesUrl, ...wanted } = options;
   if (maxWork !== undefined && !(maxWork > 0)) throw new TypeError("`maxWork` must be a number of seconds above 0");
   const recipient = [
     recipientOf(wanted),
-    published === undefined ? null : new TextDecoder().decode(await bytesOf(published)),
+    await textOf(published),
     maxWork && Math.min(Math.ceil(maxWork), Number.MAX_SAFE_INTEGER),
+    await textOf(keyFile),
   ];
   if (!node && !globalThis.Worker) throw new Error("no worker can start here: verify in a page, or in an extension's offscreen document");
   const job = { packed: await own("verifier.bin", filesUrl), recipient, file: await bytesOf(file) };
@@ -69,11 +70,11 @@ export function selfVerifyingPage(page, file) {
 
 /**
  * A misspelt option would switch a check off, so it is an error.
- * @param {Omit<Options, "signal" | "published" | "maxWork" | "filesUrl">} options
+ * @param {Omit<Options, "signal" | "published" | "keyFile" | "maxWork" | "filesUrl">} options
  */
 function recipientOf({ key, expect = {}, ceremonies, logKeys, ...other }) {
   const [unknown] = Object.keys(other);
-  if (unknown) throw new TypeError(`unknown option \`${unknown}\`: use key, expect, published, ceremonies, logKeys, maxWork, filesUrl or signal`);
+  if (unknown) throw new TypeError(`unknown option \`${unknown}\`: use key, keyFile, expect, published, ceremonies, logKeys, maxWork, filesUrl or signal`);
   if (Object.prototype.toString.call(expect) !== "[object Object]") {
     throw new TypeError("`expect` must be an object, such as { lo: 18 }");
   }
@@ -84,6 +85,11 @@ function recipientOf({ key, expect = {}, ceremonies, logKeys, ...other }) {
     return { name, value: String(value) };
   });
   return { key, expect: expected, ceremonies, log_keys: logKeys };
+}
+
+/** @param {ProofFile} [file] */
+async function textOf(file) {
+  return file === undefined ? null : new TextDecoder().decode(await bytesOf(file));
 }
 
 /** @param {ProofFile} file */

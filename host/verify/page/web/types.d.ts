@@ -6,6 +6,8 @@ type Value = string | number | bigint;
 export interface Options {
   /** The digest of the one key to accept. */
   key?: string;
+  /** In place of `key`: the file of `aureole verifying-key export`, which a small proof file needs. Never take it from the proof's sender. */
+  keyFile?: ProofFile;
   /** Values that the public inputs must have, by name. Amounts are in whole units, as a verdict shows them. */
   expect?: Record<string, Value | Value[]>;
   /** A list's `published.json` or a `ballot.json`, in the same forms as a proof file. Other files of a group need `expect.scope`. */
@@ -41,8 +43,8 @@ export interface PublicValue {
 
 /** The result of verifying a file. Its strings may hold the sender's text: show them as text. */
 export interface Verdict {
-  /** Accept only `verified`. With `unknown_key`, the sender chose the circuit, which may prove nothing. */
-  outcome: "verified" | "unknown_key" | "invalid";
+  /** Accept only `verified`. With `unknown_key`, the sender chose the circuit, which may prove nothing. With `not_compared`, the sender chose the group. */
+  outcome: "verified" | "unknown_key" | "not_compared" | "invalid";
   /** Why the proof must not be accepted. It is null only for `verified`. */
   reason: {
     code: "proof" | "key_digest" | "other_key" | "unknown_key" | "expectation" | "revoked" | "forgeable" | "unknown_ceremony" | "receipt";
@@ -59,7 +61,7 @@ export interface Verdict {
   inputs: PublicValue[][];
   /** The expectations that were met under a trusted key. */
   expected: { name: string; value: string }[];
-  /** For a verified proof of a list or a group. With `not_compared`, the sender may have made that up. */
+  /** For a valid proof of a list or a group. With `not_compared`, the sender may have made that up. */
   published: "matches" | "not_compared" | null;
   ceremony: { name: string; known: boolean } | null;
   /** Without `signed_by`, time and index are the sender's words. */

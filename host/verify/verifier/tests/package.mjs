@@ -21,7 +21,13 @@ assert.equal((await verify(vector("forgeable"))).reason?.code, "forgeable");
 const ethereum = JSON.parse(vector("ethereum").toString());
 const verdict = await verify(ethereum);
 assert.deepEqual([verdict.outcome, verdict.ceremony], ["verified", { name: "hermez", known: true }]);
+const [keyFile, small] = [vector("preimage-evm.key"), { ...ethereum, circuit: undefined, verifying_key: undefined }];
+assert.deepEqual(await verify(small, { keyFile }), { ...verdict, trust: "named" });
+await assert.rejects(verify(small, { key: verdict.key_digest }), /needs the circuit's key file/);
+await assert.rejects(verify(small, { keyFile: ethereum }), /cannot vouch for its own key/);
+assert.equal((await verify(vector("look-alike-preimage-evm"), { keyFile })).reason?.code, "other_key");
 ethereum.public_inputs[0].values[0] = "7";
+assert.equal((await verify(small, { keyFile })).reason?.code, "proof");
 assert.equal((await verify(ethereum)).reason?.code, "proof");
 
 const customer = JSON.parse(vector("customer").toString());
@@ -41,6 +47,7 @@ for (const name of ["look-alike-liabilities", "look-alike-preimage-evm"]) {
   assert.equal((await verify(vector(name))).outcome, "unknown_key");
 }
 
+assert.equal((await verify(vector("vote"))).outcome, "not_compared");
 assert.equal((await verify(vector("vote"), { published: vector("ballot") })).published, "matches");
 assert.equal((await verify(vector("vote"), { published: vector("ballot-again") })).outcome, "invalid");
 

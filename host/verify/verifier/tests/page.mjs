@@ -96,6 +96,13 @@ try {
     assert.match(await give(vector("range")), /^verified: /);
   }
 
+  const small = { ...vector("ethereum"), circuit: undefined, verifying_key: undefined };
+  assert.match(await give(small), /^error: .*key file/s);
+  await page.setInputFiles("#key-file", `${folder}/preimage-evm.key.json`);
+  assert.match(await give(small), /^verified: .*you named/s);
+  await page.setInputFiles("#key-file", []);
+
+  assert.match(await give(vector("vote")), /^not_compared: /);
   await page.setInputFiles("#published", `${folder}/ballot.json`);
   assert.match(await give(vector("vote")), /^verified: .*published values/s);
   await page.setInputFiles("#published", `${folder}/ballot-again.json`);

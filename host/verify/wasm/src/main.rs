@@ -1,6 +1,6 @@
 //! The verifier as a WASI command, which `host/verify/page/web/worker.js` runs.
 //!
-//! Its input is one line of JSON, `[recipient, published file, limit on the work]`, then the proof file.
+//! Its input is one line of JSON, `[recipient, published file, limit on the work, key file]`, then the proof file.
 //! Its output is `{"verdict": …}` or `{"error": "…", "work": …}`. WASI gives halo2-axiom the randomness
 //! and the environment variable that it needs.
 
@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use aureole_ipa::params_in_memory;
 use aureole_ir::CheckedCircuit;
-use aureole_proof_file::ProofFile;
+use aureole_proof_file::{KeyFile, ProofFile};
 use aureole_verify::{
     Cause, Computed, Error, Options, Parameters, PastaParams, Recipient, Verdict, verify_with,
 };
@@ -19,6 +19,9 @@ use serde_json::json;
 /// those for 2^10 rows would take seconds. Each is used only if it has its known digest.
 const SHIPPED: &[u8] = include_bytes!("../pasta.params");
 const SHIPPED_K_MIN: u32 = 4;
+
+/// The first line of the input.
+type Demands = (Recipient, Option<String>, Option<u64>, Option<String>);
 
 struct BundledParameters;
 
@@ -63,12 +66,14 @@ fn judge() -> Result<Verdict, Cause> {
     let (mut line, mut file) = (String::new(), Vec::new());
     io::stdin().read_line(&mut line)?;
     io::stdin().read_to_end(&mut file)?;
-    let (recipient, published, max_work): (Recipient, Option<String>, Option<u64>) =
-        serde_json::from_str(&line)
-            .map_err(|error| format!("the options are malformed: {error}"))?;
+    let (recipient, published, max_work, key_file): Demands = serde_json::from_str(&line)
+        .map_err(|error| format!("the options are malformed: {error}"))?;
     let mut options = Options::default();
     options.published = published.as_deref().map(str::parse).transpose()?;
     options.max_work = max_work;
+    options.key_file = key_file
+        .map(|text| KeyFile::read(text.as_bytes()))
+        .transpose()?;
     let file = ProofFile::read(&file)?;
     Ok(verify_with(
         &file,
