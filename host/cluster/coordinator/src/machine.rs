@@ -86,6 +86,15 @@ impl Facts {
         look(&self.reading().membership)
     }
 
+    fn for_snapshot(&self) -> Applied {
+        let applied = self.reading();
+        Applied {
+            state: holds::timed(|| applied.state.without_indexes()),
+            last: applied.last,
+            membership: applied.membership.clone(),
+        }
+    }
+
     /// Returns the index of the last applied entry.
     pub(crate) fn last_index(&self) -> Option<u64> {
         self.reading().last.map(|id| id.index)
@@ -269,9 +278,9 @@ impl RaftStateMachine<Types> for Machine {
     async fn get_snapshot_builder(&mut self) -> Builder {
         let facts = Arc::clone(&self.facts);
         // Copying many tasks takes a while. Nothing is applied meanwhile, but heartbeats continue.
-        let applied = apart(move || facts.reading().clone()).await;
+        let applied = apart(move || facts.for_snapshot()).await;
         Builder {
-            applied: Some(applied.unwrap_or_else(|_| self.facts.reading().clone())),
+            applied: Some(applied.unwrap_or_else(|_| self.facts.for_snapshot())),
             log: Arc::clone(&self.facts.log),
             file: self.file.clone(),
         }

@@ -47,17 +47,17 @@ impl Handle<GetMe> for Desk {
 
 impl Handle<ListTenants> for Desk {
     async fn handle(&self, _: &Caller, _: ListTenants) -> Result<rest::TenantList, Problem> {
-        Ok(self.coordinator.read(|state| {
-            let default = TenantId::default();
-            let mut tenants: Vec<rest::Tenant> = state
-                .tenants()
-                .map(|(id, record)| tenant_view(id, record))
-                .collect();
-            if !tenants.iter().any(|tenant| tenant.id == default.as_str()) {
-                tenants.insert(0, tenant_view(&default, &state.tenant(&default)));
-            }
-            rest::TenantList { tenants }
-        }))
+        let records: Vec<(TenantId, TenantRecord)> = self.coordinator.read(|state| {
+            let tenants = state.tenants();
+            tenants.map(|(id, record)| (id.clone(), *record)).collect()
+        });
+        let views = records.iter().map(|(id, record)| tenant_view(id, record));
+        let mut tenants: Vec<rest::Tenant> = views.collect();
+        let default = TenantId::default();
+        if !records.iter().any(|(id, _)| *id == default) {
+            tenants.insert(0, tenant_view(&default, &TenantRecord::default()));
+        }
+        Ok(rest::TenantList { tenants })
     }
 }
 
@@ -99,10 +99,11 @@ impl Handle<ListApiKeys> for Desk {
         _: &Caller,
         ListApiKeys { tenant }: ListApiKeys,
     ) -> Result<rest::KeyList, Problem> {
-        let keys = self.coordinator.read(|state| {
+        let records: Vec<KeyRecord> = self.coordinator.read(|state| {
             let of = |key: &&KeyRecord| tenant.as_ref().is_none_or(|tenant| key.tenant == *tenant);
-            state.keys().filter(of).map(key_view).collect()
+            state.keys().filter(of).cloned().collect()
         });
+        let keys = records.iter().map(key_view).collect();
         Ok(rest::KeyList { keys })
     }
 }

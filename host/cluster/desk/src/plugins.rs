@@ -17,6 +17,9 @@ use crate::ids;
 /// Largest component. The runtime's pre-scan has the same limit.
 pub const COMPONENT_BYTES_MAX: u64 = 8 << 20;
 
+/// Descriptions that a list reads at once. One by one, ten thousand reads of an object store would outlast the request.
+const READS_AT_ONCE: usize = 32;
+
 // === impl Desk ===
 
 impl Handle<ListPlugins> for Desk {
@@ -211,8 +214,12 @@ impl Desk {
         records: &[PluginRecord],
     ) -> Result<rest::PluginList, Problem> {
         let mut plugins = Vec::with_capacity(records.len());
-        for record in records {
-            plugins.push(self.plugin_view(caller, record, false).await?);
+        for some in records.chunks(READS_AT_ONCE) {
+            let mut views = Vec::with_capacity(some.len());
+            for record in some {
+                views.push(self.plugin_view(caller, record, false));
+            }
+            plugins.extend(futures::future::try_join_all(views).await?);
         }
         Ok(rest::PluginList { plugins })
     }

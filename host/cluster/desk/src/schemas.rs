@@ -20,6 +20,9 @@ use crate::{Desk, blocking};
 /// Size of the cache of schemas: a hundred plugins with a parameter and an input schema each.
 const KEPT_MAX: usize = 200;
 
+/// The largest document that is parsed and checked without a queue, whatever its schema.
+const TINY_BYTES_MAX: usize = 4 << 10;
+
 /// The estimated times of a small check and of one in a child process, until a tenant's queue has measured some.
 const SMALL_TIME: Duration = Duration::from_micros(200);
 const CHILD_TIME: Duration = Duration::from_millis(5);
@@ -65,6 +68,12 @@ impl Schemas {
         document: Arc<Secret>,
     ) -> Result<SchemaVerdict, Problem> {
         let bytes = document.len();
+        let is_tiny =
+            bytes <= TINY_BYTES_MAX && schema.cost.is_some_and(|cost| cost.is_tiny(bytes));
+        // The tenant's rate of requests bounds these checks, as it does the rest of a submission.
+        if is_tiny && schema.compiled.get().is_some() {
+            return Ok(schema.check_here(subject, document.expose()));
+        }
         if schema.cost.is_some_and(|cost| cost.is_small(bytes)) {
             let work = blocking(move || schema.check_here(subject, document.expose()));
             return self.small.run(tenant, bytes, SMALL_TIME, work).await?;

@@ -1,5 +1,7 @@
 //! Verifying keys: publish, rotate, revoke.
 
+use std::collections::BTreeMap;
+
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::commands;
 use aureole_ledger::{Digest, Outcome, Role, State, VerifyingKeyName};
@@ -11,6 +13,12 @@ use aureole_verbs::{
 use super::circuits::reads;
 use super::{Desk, Handle};
 
+/// A copy of a name's record, with the revocations of its versions.
+struct KeyName {
+    record: VerifyingKeyName,
+    revoked: BTreeMap<Digest, rest::Revocation>,
+}
+
 // === impl Desk ===
 
 impl Handle<ListVerifyingKeys> for Desk {
@@ -19,12 +27,13 @@ impl Handle<ListVerifyingKeys> for Desk {
         caller: &Caller,
         _: ListVerifyingKeys,
     ) -> Result<rest::VerifyingKeyList, Problem> {
-        Ok(self.coordinator.read(|state| rest::VerifyingKeyList {
-            keys: seen_names(state, caller)
-                .map(|name| key_view(state, name))
-                .collect(),
-            revocations: revocations(state, caller),
-        }))
+        // Writing the digests as text takes far longer than copying them, so it waits until the ledger is free.
+        let (names, revocations) = self.coordinator.read(|state| {
+            let names = seen_names(state, caller).map(|name| KeyName::of(state, name));
+            (Vec::from_iter(names), revocations(state, caller))
+        });
+        let keys = names.iter().map(KeyName::view).collect();
+        Ok(rest::VerifyingKeyList { keys, revocations })
     }
 }
 
@@ -36,9 +45,9 @@ impl Handle<GetVerifyingKey> for Desk {
     ) -> Result<rest::VerifyingKey, Problem> {
         let found = self.coordinator.read(|state| {
             let name = named(state, caller, &name)?;
-            Some(key_view(state, name))
+            Some(KeyName::of(state, name))
         });
-        found.ok_or_else(|| {
+        found.map(|name| name.view()).ok_or_else(|| {
             let detail = format!("no key is published under `{}`", name.escape_debug());
             Problem::new(codes::verifying_key::UNKNOWN, detail)
         })
@@ -194,28 +203,41 @@ fn revocation_view(revocation: &aureole_ledger::Revocation) -> rest::Revocation 
     }
 }
 
-fn key_view(state: &State, name: &VerifyingKeyName) -> rest::VerifyingKey {
-    let newest = name.versions.last().map(|version| version.version);
-    let versions = name.versions.iter().rev().map(|version| {
-        let revoked = revoked(state, &version.key);
-        let standing = match &revoked {
-            Some(_) => rest::VerifyingKeyState::Revoked,
-            None if newest == Some(version.version) => rest::VerifyingKeyState::Current,
-            None => rest::VerifyingKeyState::Superseded,
-        };
-        rest::VerifyingKeyVersion {
-            version: version.version,
-            state: standing,
-            circuit: version.circuit.to_string(),
-            key_digest: version.key.to_string(),
-            published_at: rest::Timestamp::from_millis(version.published_at),
-            revoked,
+impl KeyName {
+    fn of(state: &State, record: &VerifyingKeyName) -> Self {
+        let keys = record.versions.iter().map(|version| version.key);
+        Self {
+            record: record.clone(),
+            revoked: keys
+                .filter_map(|key| Some((key, revoked(state, &key)?)))
+                .collect(),
         }
-    });
-    rest::VerifyingKey {
-        name: name.name.clone(),
-        tenant: name.owner.to_string(),
-        versions: versions.collect(),
+    }
+
+    fn view(&self) -> rest::VerifyingKey {
+        let name = &self.record;
+        let newest = name.versions.last().map(|version| version.version);
+        let versions = name.versions.iter().rev().map(|version| {
+            let revoked = self.revoked.get(&version.key).cloned();
+            let standing = match &revoked {
+                Some(_) => rest::VerifyingKeyState::Revoked,
+                None if newest == Some(version.version) => rest::VerifyingKeyState::Current,
+                None => rest::VerifyingKeyState::Superseded,
+            };
+            rest::VerifyingKeyVersion {
+                version: version.version,
+                state: standing,
+                circuit: version.circuit.to_string(),
+                key_digest: version.key.to_string(),
+                published_at: rest::Timestamp::from_millis(version.published_at),
+                revoked,
+            }
+        });
+        rest::VerifyingKey {
+            name: name.name.clone(),
+            tenant: name.owner.to_string(),
+            versions: versions.collect(),
+        }
     }
 }
 

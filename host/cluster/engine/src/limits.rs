@@ -81,8 +81,8 @@ pub(crate) const COMPILE_TIMEOUT: Duration = COMPILE_CPU.saturating_mul(CLOCK_PE
 /// Address space of one compilation: twice what the largest admitted component was seen to take.
 pub(crate) const COMPILE_MEMORY: u64 = 2 << 30;
 
-/// Processor time of one check against a schema, and what each whole MiB of the document adds. The schemas of the
-/// first-party plugins take a few hundredths of that.
+/// Processor time of one check against a schema, and what each whole MiB of the document adds. A plain schema
+/// takes far less.
 pub(crate) const SCHEMA_CPU: Duration = Duration::from_secs(1);
 /// See [`SCHEMA_CPU`].
 pub(crate) const SCHEMA_CPU_PER_MIB: Duration = Duration::from_secs(1);

@@ -196,6 +196,16 @@ impl State {
         }
     }
 
+    /// Returns a copy for a snapshot. It can be encoded and compared, but its lookups find nothing, because copying
+    /// the indexes too would keep the ledger locked for twice as long.
+    #[must_use]
+    pub fn without_indexes(&self) -> Self {
+        Self {
+            facts: self.facts.clone(),
+            ..Self::default()
+        }
+    }
+
     pub(crate) const fn facts(&self) -> &Facts {
         &self.facts
     }

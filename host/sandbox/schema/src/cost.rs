@@ -9,6 +9,9 @@ use serde_json::Value;
 /// nanoseconds at the worst. This allows 50 KiB of field elements.
 const STEPS_MAX: u64 = 1 << 24;
 
+/// The steps of a check that costs no more than the rest of a submission: about a dozen field elements.
+const TINY_STEPS_MAX: u64 = 1 << 18;
+
 /// The largest document. As a value, it may take a hundred times as much memory.
 const DOCUMENT_BYTES_MAX: usize = 128 << 10;
 
@@ -52,6 +55,12 @@ impl Cost {
     #[must_use]
     pub const fn is_small(self, bytes: usize) -> bool {
         bytes <= DOCUMENT_BYTES_MAX && self.steps_per_byte.saturating_mul(bytes as u64) <= STEPS_MAX
+    }
+
+    /// Whether such a check is even too short for a thread of its own.
+    #[must_use]
+    pub const fn is_tiny(self, bytes: usize) -> bool {
+        self.steps_per_byte.saturating_mul(bytes as u64) <= TINY_STEPS_MAX
     }
 }
 
@@ -188,6 +197,7 @@ mod tests {
     #[test]
     fn a_long_count_in_a_pattern_leaves_only_short_documents_small() {
         let cost = Cost::of(&json!({"pattern": "1[01]{5000}2"})).unwrap();
+        assert!(cost.is_tiny(10) && !cost.is_tiny(1000), "{cost:?}");
         assert!(cost.is_small(1000) && !cost.is_small(10_000), "{cost:?}");
     }
 

@@ -339,7 +339,7 @@ fn of_ledger(mut state: State) -> anyhow::Result<Vec<Row>> {
         locked("the queues and the usage, for metrics", || {
             (state.backlog(1), state.settled_usage())
         }),
-        locked("the copy for a snapshot", || state.clone()),
+        locked("the copy for a snapshot", || state.without_indexes()),
         locked("the state's digest, for `cluster status`", || {
             state.digest()
         }),

@@ -101,7 +101,7 @@ impl RevokeVerifyingKey {
             });
         }
         let has_key = |state: &CircuitState| matches!(state, CircuitState::Ready(facts) if facts.key_digest == *key);
-        let circuit = state.circuits().find(|circuit| has_key(&circuit.state));
+        let circuit = state.circuits_with_key(*key).next();
         let Some(concerned) = circuit.map(|circuit| circuit.tenant.clone()) else {
             return Err(Refusal::UnknownVerifyingKey(*key));
         };
@@ -117,7 +117,7 @@ impl RevokeVerifyingKey {
         let act = Act::VerifyingKeyRevoked { key: *key };
         facts.trail.add(self.now, &self.actor, concerned, act);
         // Lists show a revocation through its circuits.
-        let revoked = state.circuits().filter(|circuit| has_key(&circuit.state));
+        let revoked = state.circuits_with_key(*key);
         let revoked: Vec<CircuitId> = revoked.map(|circuit| circuit.id).collect();
         for circuit in &revoked {
             state.set_spare(circuit, None);
