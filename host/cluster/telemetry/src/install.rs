@@ -15,6 +15,7 @@ use tracing::level_filters::LevelFilter;
 use tracing::{Metadata, Subscriber};
 use tracing_subscriber::filter::{EnvFilter, FilterExt as _, FilterFn};
 use tracing_subscriber::fmt::format::JsonFields;
+use tracing_subscriber::fmt::writer::BoxMakeWriter;
 use tracing_subscriber::layer::{Filter, SubscriberExt as _};
 use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::util::SubscriberInitExt as _;
@@ -23,6 +24,7 @@ use tracing_subscriber::{Layer, Registry};
 use crate::context;
 use crate::json::FlatJson;
 use crate::limits::{EXPORT_TIMEOUT, SPANS_PER_EXPORT_MAX, SPANS_WAITING_MAX};
+use crate::stderr::{self, LogQueue};
 
 /// How log lines are written.
 #[derive(Clone, Debug)]
@@ -78,6 +80,7 @@ pub enum InstallError {
 #[must_use = "spans that wait are lost unless it is closed"]
 pub struct Installed {
     provider: Option<SdkTracerProvider>,
+    queue: LogQueue,
 }
 
 /// Installs the process's subscriber. Called once, by the binary, within its runtime, before anything
@@ -96,7 +99,8 @@ pub fn install(log: &LogOptions, traces: Option<&TraceOptions>) -> Result<Instal
         None if log.json => Some(silent()),
         None => None,
     };
-    let lines = lines(log.json);
+    let (writer, queue) = stderr::open();
+    let lines = lines(log.json, writer);
     let installed = match &provider {
         Some(provider) => {
             global::set_tracer_provider(provider.clone());
@@ -113,15 +117,15 @@ pub fn install(log: &LogOptions, traces: Option<&TraceOptions>) -> Result<Instal
     if provider.is_some() {
         context::turn_on();
     }
-    Ok(Installed { provider })
+    Ok(Installed { provider, queue })
 }
 
-fn lines<S>(json: bool) -> Box<dyn Layer<S> + Send + Sync>
+fn lines<S>(json: bool, writer: BoxMakeWriter) -> Box<dyn Layer<S> + Send + Sync>
 where
     S: Subscriber + for<'a> LookupSpan<'a>,
 {
     let lines = tracing_subscriber::fmt::layer()
-        .with_writer(std::io::stderr)
+        .with_writer(writer)
         .with_ansi(std::io::stderr().is_terminal());
     match json {
         true => lines
@@ -208,12 +212,14 @@ fn silent() -> SdkTracerProvider {
 // === impl Installed ===
 
 impl Installed {
-    /// Sends what waits. Blocks for [`EXPORT_TIMEOUT`] at the most: not for an async worker.
+    /// Sends the spans and writes the log lines that wait. Blocks for a few seconds at the most: not for an
+    /// async worker.
     pub fn close(self) {
         if let Some(provider) = self.provider {
             // A stopping process does not wait for a collector that does not answer.
             let _ = provider.shutdown_with_timeout(EXPORT_TIMEOUT);
         }
+        drop(self.queue);
     }
 }
 
@@ -222,7 +228,7 @@ impl fmt::Debug for Installed {
         let traces = self.provider.is_some();
         f.debug_struct("Installed")
             .field("traces", &traces)
-            .finish()
+            .finish_non_exhaustive()
     }
 }
 

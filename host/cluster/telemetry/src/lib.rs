@@ -19,9 +19,11 @@ mod json;
 pub mod limits;
 mod meters;
 mod sheet;
+mod stderr;
 
 pub use context::{TRACEPARENT, adopt, is_on, past, traceparent};
 pub use error::MeterError;
 pub use install::{InstallError, Installed, LogOptions, TraceOptions, install};
 pub use meters::{Ended, HttpMeters, LeaderMeters, Meters, TEXT, VerifyMeters, WorkerMeters};
 pub use sheet::{Kind, Sheet};
+pub use stderr::dropped_log_lines;

@@ -7,6 +7,14 @@ use std::time::Duration;
 /// each that is 8 MiB, and some seconds of a busy process.
 pub const SPANS_WAITING_MAX: usize = 8192;
 
+/// Log lines that wait for a slow reader; further ones are dropped. At about 300 bytes each they take
+/// 2.5 MiB, and cover some seconds of a busy gateway.
+pub const LOG_LINES_WAITING_MAX: usize = 8192;
+
+/// How long a stopping process waits for the reader of its last log lines. The queue's own wait is a
+/// little over a second.
+pub const LOG_FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// Spans of one message: half a MiB, well below what gRPC takes.
 pub const SPANS_PER_EXPORT_MAX: usize = 512;
 

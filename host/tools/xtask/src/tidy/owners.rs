@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Context as _;
 
 /// Dependency, and the crates that may import it outside tests.
-const OWNERS: [(&str, &[&str]); 29] = [
+const OWNERS: [(&str, &[&str]); 30] = [
     ("wasmtime", &["host/sandbox/runtime"]),
     (
         "wasmparser",
@@ -58,6 +58,7 @@ const OWNERS: [(&str, &[&str]); 29] = [
     ("prometheus", &["host/cluster/telemetry"]),
     ("opentelemetry_sdk", &["host/cluster/telemetry"]),
     ("opentelemetry-otlp", &["host/cluster/telemetry"]),
+    ("tracing-appender", &["host/cluster/telemetry"]),
     ("tracing-opentelemetry", &["host/cluster/telemetry"]),
     ("tracing-subscriber", &["host/cluster/telemetry"]),
     // Only one crate may connect to addresses that tenants name, so only it needs the public roots.
