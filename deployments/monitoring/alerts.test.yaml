@@ -38,6 +38,8 @@ tests:
       - {series: 'aureole_clock_difference_seconds{instance="c1"}', values: "0.2x60"}
       - {series: 'aureole_disk_free_bytes{instance="c1"}', values: "9e9x60"}
       - {series: 'aureole_disk_reserve_bytes{instance="c1"}', values: "1e9x60"}
+      - {series: 'aureole_disk_free_inodes{instance="c1"}', values: "1000000x60"}
+      - {series: 'aureole_disk_reserve_inodes{instance="c1"}', values: "16384x60"}
       - {series: 'aureole_http_requests_total{instance="g1", status="200"}', values: "0+1000x60"}
       - {series: 'aureole_http_requests_total{instance="g1", status="503"}', values: "0+1x60"}
     alert_rule_test:
@@ -519,6 +521,32 @@ tests:
           - exp_labels: {instance: "c1", severity: "ticket"}
             exp_annotations:
               summary: "the disk of c1 will be full within a day"
+              runbook: "docs/operating/symptoms.md#aureolediskfilling"
+  - name: a disk without inodes
+    interval: 1m
+    input_series:
+      - {series: 'aureole_disk_free_inodes{instance="c1"}', values: "16384x20"}
+      - {series: 'aureole_disk_reserve_inodes{instance="c1"}', values: "16384x20"}
+    alert_rule_test:
+      - alertname: AureoleDiskFull
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {instance: "c1", severity: "page", resource: "inodes"}
+            exp_annotations:
+              summary: "c1 cannot store more files: 16384 inodes are free"
+              runbook: "docs/operating/symptoms.md#aureolediskfull"
+  - name: a disk that is out of inodes within a day, at one proof a second
+    interval: 1m
+    input_series:
+      - {series: 'aureole_disk_free_inodes{instance="c1"}', values: "200000-120x480"}
+      - {series: 'aureole_disk_reserve_inodes{instance="c1"}', values: "16384x480"}
+    alert_rule_test:
+      - alertname: AureoleDiskFilling
+        eval_time: 7h
+        exp_alerts:
+          - exp_labels: {instance: "c1", severity: "ticket", resource: "inodes"}
+            exp_annotations:
+              summary: "the disk of c1 will be out of inodes within a day"
               runbook: "docs/operating/symptoms.md#aureolediskfilling"
   - name: a tenth of all requests fail
     interval: 1m

@@ -226,6 +226,20 @@ groups:
         annotations:
           summary: "the disk of {{ $labels.instance }} will be full within a day"
           runbook: "docs/operating/symptoms.md#aureolediskfilling"
+      - alert: AureoleDiskFull
+        expr: aureole_disk_free_inodes <= aureole_disk_reserve_inodes
+        for: 1m
+        labels: {severity: page, resource: inodes}
+        annotations:
+          summary: "{{ $labels.instance }} cannot store more files: {{ $value }} inodes are free"
+          runbook: "docs/operating/symptoms.md#aureolediskfull"
+      - alert: AureoleDiskFilling
+        expr: predict_linear(aureole_disk_free_inodes[6h], 86400) < aureole_disk_reserve_inodes
+        for: 30m
+        labels: {severity: ticket, resource: inodes}
+        annotations:
+          summary: "the disk of {{ $labels.instance }} will be out of inodes within a day"
+          runbook: "docs/operating/symptoms.md#aureolediskfilling"
       - alert: AureoleErrors
         expr: >-
           sum(rate(aureole_http_requests_total{status=~"5.."}[5m]))

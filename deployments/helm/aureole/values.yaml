@@ -199,8 +199,10 @@ coordinator:
   # Use `preferred` if machines lack the label topology.kubernetes.io/zone, or if the coordinators'
   # disks are already in the same zone.
   zones: required
+  # With ext4, each GiB has inodes for 32,000 stored proofs, so 20Gi lasts a week at one proof a second.
+  # Set archive.keep or objectStore.url before that: see docs/operating/size.md.
   storage: 20Gi
-  # null uses the cluster's default.
+  # null uses the cluster's default. A class with XFS holds up to four times as many proofs.
   storageClass: null
   resources:
     requests: {cpu: 500m, memory: 1Gi}

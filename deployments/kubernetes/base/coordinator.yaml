@@ -129,6 +129,7 @@ spec:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
+        # With ext4, each GiB has inodes for 32,000 stored proofs: see docs/operating/size.md.
         resources: {requests: {storage: 20Gi}}
 ---
 apiVersion: policy/v1

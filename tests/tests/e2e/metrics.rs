@@ -32,7 +32,7 @@ fn figure(page: &str, series: &str) -> Option<f64> {
 }
 
 /// Series of a node that has proved, and the least that they say.
-const TOLD: [(&str, f64); 29] = [
+const TOLD: [(&str, f64); 30] = [
     ("aureole_tasks_submitted_total{kind=\"prove\"}", 1.0),
     ("aureole_tasks_submitted_total{kind=\"inspect\"}", 1.0),
     ("aureole_tasks_ended_total{state=\"done\"}", 2.0),
@@ -61,6 +61,7 @@ const TOLD: [(&str, f64); 29] = [
     ("aureole_raft_lag_entries{member=\"1\"}", 0.0),
     ("aureole_clock_difference_seconds", 0.0),
     ("aureole_disk_free_bytes", 1.0),
+    ("aureole_log_lines_dropped_total", 0.0),
     ("aureole_blobs_missing", 0.0),
     ("aureole_blobs_lost", 0.0),
     ("aureole_blobs_pulled_total", 0.0),

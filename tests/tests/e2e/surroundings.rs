@@ -1,4 +1,5 @@
-//! A node and the machine around it: the environment variables that its children get, and a DNS server that hangs.
+//! A node and the machine around it: the environment variables that its children get, a DNS server that hangs,
+//! and a reader of its log that stalls.
 
 use std::fs;
 use std::net::{Ipv4Addr, UdpSocket};
@@ -48,6 +49,31 @@ async fn a_prover_gets_the_arithmetic_that_log_and_metrics_name_and_no_credentia
         assert!(!variables.contains("secret"));
     }
     Ok(())
+}
+
+#[tokio::test]
+async fn a_node_whose_log_is_not_read_drops_lines_proves_and_stops() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let pipe = folder.path().join("log").display().to_string();
+    // The node holds both ends of the pipe, and reads neither.
+    let through = ["sh", "-c", r#"mkfifo "$0" && exec "$@" 2<> "$0""#, &pipe];
+    let mut node = proving("[metrics]\nlisten = \"127.0.0.1:0\"\n", &through).await?;
+    let client = node.client()?;
+    let base = node.metrics_url()?.trim_end_matches("/metrics").to_owned();
+    eventually("a dropped line", || async {
+        // Each refused request writes a line.
+        for _ in 0..500 {
+            aureole_tests::http::get(node.url(), "/api/v1/unknown")?;
+        }
+        let page = String::from_utf8(aureole_tests::http::get(&base, "/metrics")?.body)?;
+        let mut lines = page.lines();
+        let dropped = lines.find_map(|line| line.strip_prefix("aureole_log_lines_dropped_total "));
+        Ok(dropped.filter(|count| *count != "0").map(drop))
+    })
+    .await?;
+    let task = client.submit_to("preimage", &preimage_input(2)).await?;
+    node.done(&task.id).await?;
+    node.stop(aureole_tests::PATIENCE)
 }
 
 #[tokio::test]

@@ -15,7 +15,7 @@ use aureole_api::Problem;
 use aureole_api::rest::{Check, Health};
 use aureole_coordinator::blobs::{StorageFault, Upkeep};
 use aureole_coordinator::{Coordinator, LeaderVerdict, MemberStatus, SlowPart, WorkerStatus};
-use aureole_store::{ArchiveError, Depot, Space};
+use aureole_store::{ArchiveError, Depot, Inodes, Space};
 use aureole_verbs::{Gateway, GetChecks};
 use tokio::sync::watch;
 
@@ -420,7 +420,13 @@ fn receipts(coordinator: &Coordinator) -> Check {
 
 fn room(space: Space) -> Check {
     let Space { free, reserve, .. } = space;
-    let figures = format!("{} MiB free, {} MiB reserved", free >> 20, reserve >> 20);
+    let bytes = format!("{} MiB free, {} MiB reserved", free >> 20, reserve >> 20);
+    let figures = match space.inodes {
+        Some(Inodes { free, reserve, .. }) => {
+            format!("{bytes}; {free} inodes free, {reserve} reserved")
+        }
+        None => bytes,
+    };
     match space.admits(0) {
         true => check(DEPOT, true, figures),
         false => check(DEPOT, false, format!("{figures}: new blobs are refused")),

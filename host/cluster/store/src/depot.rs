@@ -41,7 +41,7 @@ pub use collect::{BlobInfo, Collected};
 pub use error::DepotError;
 pub use file::BlobFile;
 pub use incoming::Incoming;
-pub use space::{DepotConfig, FileSystem, Probe, Space};
+pub use space::{DepotConfig, FileSystem, Inodes, Probe, Space};
 
 /// A handle to the depot; clones share it.
 #[derive(Clone, Debug)]

@@ -45,8 +45,8 @@ pub use bucket::{
 };
 pub use cache::{Admission, Cache, CacheConfig, CacheError, Lock, RateLimit};
 pub use depot::{
-    BlobFile, BlobInfo, Collected, Depot, DepotConfig, DepotError, FileSystem, Incoming, Probe,
-    Space,
+    BlobFile, BlobInfo, Collected, Depot, DepotConfig, DepotError, FileSystem, Incoming, Inodes,
+    Probe, Space,
 };
 pub use filter::DigestFilter;
 pub use limits::{

@@ -101,6 +101,13 @@ pub(crate) const RESERVE_BYTES_MIN: u64 = 8 * SMALL_BLOB_BYTES_MAX;
 /// tasks, and the log between them.
 pub(crate) const RESERVE_BYTES_MAX: u64 = 1 << 30;
 
+/// The fewest inodes that stay free: more than the writes that may be under way when the reserve is met.
+pub(crate) const RESERVE_INODES_MIN: u64 = 256;
+
+/// The most inodes that stay free. The log, its snapshots and the archive need only a few, so this is
+/// time for an operator when another program on the disk makes files too.
+pub(crate) const RESERVE_INODES_MAX: u64 = 16_384;
+
 /// How long the parts of a blob are returned after the whole was checked. Copying a small blob
 /// over a slow network takes less, and the receiver checks the digest again.
 pub(crate) const CHECKED_FOR: std::time::Duration = std::time::Duration::from_secs(10);

@@ -24,6 +24,7 @@ use chacha20poly1305::aead::{AeadInOut, KeyInit};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 use zeroize::Zeroizing;
 
+use crate::depot::{FileSystem, Probe as _};
 use crate::durable;
 use crate::limits::SEALED_OVERHEAD_BYTES;
 use crate::secret::Secret;
@@ -153,7 +154,8 @@ impl InputVault {
             // Its writer may not have synced the folder yet.
             Some(stored) if stored.expose() == key.expose() => {}
             Some(_) => return Err(VaultError::OtherKey { task }),
-            None => durable::write_temp(folder, key.expose())
+            None => check_inodes(folder)
+                .and_then(|()| durable::write_temp(folder, key.expose()))
                 .map_err(failed("write into", folder))?
                 .rename(&path)
                 .map_err(failed("write", &path))?,
@@ -234,6 +236,18 @@ impl InputVault {
         }
         keys.sort_unstable_by_key(|key| (key.task, key.input));
         Ok(keys)
+    }
+}
+
+/// Leaves half of the reserved inodes to the Raft log. A key is stored while the depot refuses its input, and
+/// stays until the next sweep, so refused submissions could take them all.
+fn check_inodes(folder: &Path) -> io::Result<()> {
+    match FileSystem.inodes(folder)? {
+        Some(inodes) if inodes.free <= inodes.reserve / 2 => Err(io::Error::new(
+            io::ErrorKind::StorageFull,
+            "the disk is out of inodes",
+        )),
+        _ => Ok(()),
     }
 }
 

@@ -16,7 +16,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
 
-use aureole_store::{Depot, DepotConfig, DepotError, Digest, FileSystem, Probe};
+use aureole_store::{
+    Depot, DepotConfig, DepotError, Digest, FileSystem, InputKey, InputVault, Probe, TaskId,
+};
 use proptest::prelude::*;
 use tempfile::TempDir;
 
@@ -222,6 +224,40 @@ async fn a_real_small_disk_is_never_filled_to_the_brim() {
     unmount(dir.path());
     assert_eq!(refused.unwrap().code(), "node.disk_full");
     assert!(free >= 1 << 20, "{free}");
+}
+
+#[tokio::test]
+async fn small_blobs_and_keys_leave_inodes_for_the_log_on_a_real_disk() {
+    let dir = tempfile::tempdir().unwrap();
+    mount(dir.path());
+    assert!(done(&["mount", "-o", "remount,nr_inodes=600"], dir.path()));
+    let config = DepotConfig {
+        reserve_bytes: Some(0),
+        ..DepotConfig::default()
+    };
+    let depot = Depot::open_with(&dir.path().join("depot"), config).unwrap();
+    let vault = InputVault::open(&dir.path().join("vault")).unwrap();
+    let key = InputKey::from_bytes(vec![7; 32]).unwrap();
+    let (mut blob, mut stored_key) = (Ok(()), Ok(()));
+    for number in 0..600_u128 {
+        let bytes = number.to_be_bytes();
+        blob = depot.put(bytes.to_vec()).await.map(drop);
+        stored_key = vault.put(TaskId::from_bytes(bytes), &Digest::of(&bytes), &key);
+    }
+    let (space, check) = (depot.space().await.unwrap(), depot.check().await);
+    let snapshot = fs::write(dir.path().join("snapshot"), "state");
+    drop(depot);
+    unmount(dir.path());
+    for error in [blob.unwrap_err(), check.unwrap_err()] {
+        assert!(matches!(error, DepotError::OutOfInodes { .. }), "{error}");
+        assert_eq!(error.code(), "node.disk_full");
+    }
+    assert!(stored_key.is_err());
+    assert!(
+        space.free > space.total / 2 && !space.admits(0),
+        "{space:?}"
+    );
+    snapshot.unwrap();
 }
 
 #[tokio::test]

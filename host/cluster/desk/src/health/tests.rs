@@ -166,10 +166,23 @@ fn the_disk_check_fails_when_only_the_reserve_is_free() {
         total: 100 << 20,
         free: free << 20,
         reserve: 16 << 20,
+        inodes: None,
     };
     assert!(room(space(16)).ok);
     let full = room(space(15));
     assert!(!full.ok);
     let why = full.detail.unwrap_or_default();
     assert_eq!(why, "15 MiB free, 16 MiB reserved: new blobs are refused");
+    let inodes = Some(Inodes {
+        total: 6_400,
+        free: 320,
+        reserve: 320,
+    });
+    let full = room(Space {
+        inodes,
+        ..space(75)
+    });
+    assert!(!full.ok);
+    let why = full.detail.unwrap_or_default();
+    assert!(why.contains("320 inodes free, 320 reserved"), "{why}");
 }

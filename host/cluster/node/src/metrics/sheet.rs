@@ -1,7 +1,7 @@
 //! Turns a snapshot into metric families. Units are seconds and bytes, as is usual for Prometheus.
 
 use aureole_coordinator::blobs::Upkeep;
-use aureole_store::RequestCounts;
+use aureole_store::{Inodes, RequestCounts};
 use aureole_telemetry::limits::{MEMBERS_MAX, OTHER, TENANTS_MAX, WORKERS_MAX};
 use aureole_telemetry::{Kind::Counter, Kind::Gauge, MeterError, Sheet};
 
@@ -48,6 +48,12 @@ fn process(sheet: &mut Sheet, facts: &Facts) -> SheetResult {
         "process_start_time_seconds",
         "When the process started, in seconds since 1970.",
         figure(facts.started_at),
+    )?;
+    sheet.figure(
+        Counter,
+        "aureole_log_lines_dropped_total",
+        "Log lines that were dropped because standard error was not read.",
+        figure(aureole_telemetry::dropped_log_lines()),
     )?;
     if let Some(ends) = facts.certificate_ends {
         sheet.figure(
@@ -189,6 +195,9 @@ fn disk(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {
             )?;
         }
     }
+    if let Some(counts) = member.space.and_then(|space| space.inodes) {
+        inodes(sheet, counts)?;
+    }
     blobs(sheet, member.upkeep)?;
     let help = "Leaves of the log of proofs on this member's disk.";
     sheet.figure(
@@ -197,6 +206,29 @@ fn disk(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {
         help,
         figure(member.leaves),
     )
+}
+
+fn inodes(sheet: &mut Sheet, inodes: Inodes) -> SheetResult {
+    for (name, help, value) in [
+        (
+            "aureole_disk_total_inodes",
+            "Inodes of the file system that holds the data folder. Absent if it has no fixed number.",
+            inodes.total,
+        ),
+        (
+            "aureole_disk_free_inodes",
+            "Free inodes on the file system that holds the data folder.",
+            inodes.free,
+        ),
+        (
+            "aureole_disk_reserve_inodes",
+            "Free inodes that are reserved for the Raft log and its snapshots.",
+            inodes.reserve,
+        ),
+    ] {
+        sheet.figure(Gauge, name, help, figure(value))?;
+    }
+    Ok(())
 }
 
 fn object_store(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {

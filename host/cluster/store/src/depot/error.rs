@@ -75,6 +75,17 @@ pub enum DepotError {
         /// Bytes that must stay free.
         reserve: u64,
     },
+    /// The disk has too few inodes left for the other files that must be written to it.
+    #[error(
+        "the disk is out of inodes: {free} are free, and {reserve} are reserved for the log; keep \
+         fewer proofs, or enlarge the disk"
+    )]
+    OutOfInodes {
+        /// Inodes free on the depot's file system.
+        free: u64,
+        /// Inodes that must stay free.
+        reserve: u64,
+    },
     /// Too few members of the group have the blob on disk.
     #[error(
         "only {stored} of {members} coordinators have stored the blob, and {needed} must have it"
@@ -150,7 +161,7 @@ impl DepotError {
     #[must_use]
     pub fn code(&self) -> &'static str {
         match self {
-            Self::DiskFull { .. } => "node.disk_full",
+            Self::DiskFull { .. } | Self::OutOfInodes { .. } => "node.disk_full",
             Self::Io { source, .. } if is_full(source) => "node.disk_full",
             Self::NoMajority { .. } => "node.no_majority",
             Self::Refused { code, .. } => code,

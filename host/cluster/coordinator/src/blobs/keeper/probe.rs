@@ -82,7 +82,9 @@ async fn probe(
     }
     let depot = shared.replicated.local().check().await;
     depot.map_err(|error| match error {
-        DepotError::DiskFull { .. } => (StorageFault::DiskFull, error.into()),
+        DepotError::DiskFull { .. } | DepotError::OutOfInodes { .. } => {
+            (StorageFault::DiskFull, error.into())
+        }
         _ => (StorageFault::Depot, error.into()),
     })?;
     let vault = shared.keys.check().await;
