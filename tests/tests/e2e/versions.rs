@@ -1,9 +1,10 @@
-//! A new version of a plugin disturbs no caller.
+//! A new version of a plugin disturbs no caller, and a retired one stops counting.
 
 use std::time::Duration;
 
+use aureole_client::rest::Role;
 use aureole_handmade::{Constant, multiply};
-use aureole_tests::{Node, Options, cli, http};
+use aureole_tests::{Node, Options, PATIENCE, cli, client_of, eventually, http};
 use serde_json::{Value, json};
 
 use crate::repeats::in_archive;
@@ -99,5 +100,38 @@ async fn a_name_means_a_pre_release_only_while_there_is_no_release_and_the_list_
         let expected = Vec::from_iter((list.lines().count() > 1).then_some(meant));
         assert_eq!(marked, expected, "{list}");
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_retired_plugin_is_released_only_after_the_archive_has_lost_its_tasks()
+-> anyhow::Result<()> {
+    let node = Node::start_with(Options {
+        config: "[archive]\nledger_tasks = 0\nkeep_tenants = { brief = \"1s\" }\n".to_owned(),
+        log: "info",
+        ..Options::default()
+    })?;
+    let mut circuits = Vec::new();
+    for tenant in ["lasting", "brief"] {
+        let client = client_of(node.url(), tenant, Role::Author).await?;
+        let component = Constant::new(tenant, multiply().0, multiply().1).build();
+        client
+            .upload_plugin(component.into(), PATIENCE, |_, _| {})
+            .await?;
+        let task = client.submit_to(tenant, &0).await?;
+        circuits.push(task.circuit.expect("a proof has a circuit"));
+        in_archive(&node, &task.id).await?;
+        client.retire_plugin(tenant).await?;
+    }
+    let is_released = |circuit: &str| {
+        let log = node.log()?;
+        let mut releases = log.lines().filter(|line| line.contains("releasing"));
+        anyhow::Ok(releases.any(|line| line.contains(circuit)))
+    };
+    eventually("the release", || async {
+        Ok(is_released(&circuits[1])?.then_some(()))
+    })
+    .await?;
+    assert!(!is_released(&circuits[0])?);
     Ok(())
 }

@@ -51,8 +51,8 @@ codes! {
         "One proof would take more than the operator allows the tenant, or more memory than this machine has.",
         "Use a smaller k or fewer columns, or ask the operator. The detail names the need and the limit.";
     LEDGER = "limits.ledger", 503, "the cluster's state is full",
-        "The coordinators hold as many plugins, circuits or tasks as they can. The detail names the number and the limit.",
-        "Try again when finished tasks are archived, or ask the operator.";
+        "The coordinators hold as many tenants, API keys, plugins, circuits or tasks as they can. The detail names the limit.",
+        "Do what the detail says, or ask the operator. At the limit of tasks, try again when finished ones are archived.";
     CEREMONY_MISSING = "ceremony.missing", 422, "the parameters for proofs on Ethereum are missing",
         "Proofs for Ethereum need the public parameters of a ceremony. This node has none, or too few for the circuit.",
         "Import the file that the detail names with `aureole params import`, then send the plugin or the circuit again.";

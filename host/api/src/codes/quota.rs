@@ -14,11 +14,11 @@ codes! {
         "The components of all the tenant's plugins count, except retired ones.",
         "Retire plugins that you no longer need, or ask the administrator for a larger quota.";
     PLUGINS = "quota.plugins", 429, "the tenant has too many plugins",
-        "One tenant may have a tenth of the plugins that a cluster can hold. Retired plugins with stored proofs or published keys count too, because their proofs can still be verified.",
-        "Use an existing plugin with other parameters instead of uploading another one. Rejected plugins, and other retired ones, are removed automatically when space is needed.";
+        "One tenant may have a tenth of the plugins that a cluster can hold. A retired plugin counts too while the archive has one of its tasks, or if its key is published or revoked.",
+        "Retire unused versions, and ask the operator to let their tasks expire with `archive.keep`. Rejected plugins, and retired ones that no longer count, are removed when space is needed.";
     CIRCUITS = "quota.circuits", 429, "the tenant has too many circuits",
         "One tenant may have a tenth of the circuits that a cluster can hold. Circuits with a stored proof or a published key are kept. The others also have a limit in bytes. They are forgotten at a limited rate to make room, once their tasks have ended.",
-        "Try again after Retry-After. If all circuits have stored proofs, use existing ones, or divide the work among several tenants.";
+        "Try again after Retry-After. If all circuits have stored proofs, retire old plugins and let their tasks expire, or divide the work among several tenants.";
     VERIFYING_KEYS = "quota.verifying_keys", 429, "the tenant has published too many names of verifying keys",
         "One tenant may have a tenth of the names that a cluster can hold. Names are kept because proofs are verified with them.",
         "Publish the key under an existing name: the earlier keys of that name still verify their proofs.";

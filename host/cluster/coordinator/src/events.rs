@@ -111,6 +111,7 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::NoteMember { .. }
         | Command::DismissMember { .. }
         | Command::NoteReplaced { .. }
+        | Command::ReleaseCircuits { .. }
         | Command::Unused10(_)
         | Command::Unused19(_)
         | Command::Unused20(_)

@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use thiserror::Error;
 
 use crate::commands::RaiseLevel;
-use crate::limits::{COMMAND_BYTES_MAX, FORGET_MAX, RENEWALS_MAX};
+use crate::limits::{COMMAND_BYTES_MAX, FORGET_MAX, RELEASE_MAX, RENEWALS_MAX};
 use crate::state::Facts;
 use crate::{Command, Digest, LEVEL, State};
 
@@ -21,7 +21,7 @@ const STATE_MAGIC: [u8; 8] = *b"AURLEDGR";
 /// The version of the state's layout, written after the magic word. Each level has its own version,
 /// even if it appends no field. A new enum variant may appear anywhere in the state, so an older
 /// build must refuse the state by its version before it decodes the body.
-const STATE_VERSION: u16 = 20;
+const STATE_VERSION: u16 = 21;
 
 /// The difference between a state's version and its level.
 const VERSIONS_BEFORE_LEVELS: u16 = 7;
@@ -51,7 +51,7 @@ const fn lacking(version: u16) -> Option<&'static [u8]> {
         17 => Some(&[0; 11]),
         18 => Some(&[0; 9]),
         19 => Some(&[0; 6]),
-        STATE_VERSION => Some(&[]),
+        20 | STATE_VERSION => Some(&[]),
         _ => None,
     }
 }
@@ -186,6 +186,7 @@ impl Command {
         let (items, max) = match self {
             Self::RenewLeases(renew) => (renew.leases.len(), RENEWALS_MAX),
             Self::ForgetTasks(forget) => (forget.tasks.len(), FORGET_MAX),
+            Self::ReleaseCircuits(release) => (release.circuits.len(), RELEASE_MAX),
             _ => (0, 0),
         };
         if items > max {

@@ -27,6 +27,7 @@ mod plugins;
 mod quotas;
 mod restores;
 mod revoked_names;
+mod room;
 mod settings;
 mod shares;
 mod sharing;
@@ -55,6 +56,7 @@ pub use self::measured::{CompleteMeasured, FailMeasured};
 pub use self::offers::OfferKey;
 pub use self::plugins::{RegisterPlugin, SignPlugin};
 pub use self::restores::{BranchLog, LogBranch};
+pub use self::room::{ReleaseCandidate, ReleaseCircuits, ReleasePage};
 pub use self::settings::ConfigurePlugin;
 pub use self::shares::SetWeight;
 pub use self::sharing::{RetirePlugin, SharePlugin};
@@ -208,6 +210,9 @@ commands! {
         DismissMember at now,
         NoteReplaced,
     ]
+    level 14: [
+        ReleaseCircuits,
+    ]
 }
 
 /// A placeholder for a variant number in the log's format that no release used. It has no values,
@@ -235,6 +240,19 @@ impl State {
     pub fn apply(&mut self, command: &Command) -> Outcome {
         command.apply(self).unwrap_or_else(Outcome::Refused)
     }
+}
+
+/// Refuses one more of something that the cluster has `count` of, if that is its limit. `advice` says
+/// how to make room.
+fn has_room(items: &str, count: u64, max: u64, advice: &str) -> Result<(), Refusal> {
+    if count >= max {
+        return Err(Refusal::Full {
+            items: items.to_owned(),
+            max,
+            advice: advice.to_owned(),
+        });
+    }
+    Ok(())
 }
 
 /// Refuses a count that exceeds its limit.

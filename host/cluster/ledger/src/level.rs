@@ -10,10 +10,14 @@ use crate::{Act, ArchiveMark, PluginSettings, REVOCATION_LEVEL, State};
 /// inside a command, or a field of the state, or that changes what a command does. The first
 /// release has 2. A new cluster has 0 until all its members have told the leader their build's
 /// level.
-pub const LEVEL: u32 = 13;
+pub const LEVEL: u32 = 14;
 
 /// The level from which an operator can finish a restore.
 pub const RESTORE_LEVEL: u32 = 13;
+
+/// The level from which ended keys and retired plugins make room for new ones, and the owners of
+/// names have a limit.
+pub const ROOM_LEVEL: u32 = 14;
 
 // === impl ArchiveMark ===
 

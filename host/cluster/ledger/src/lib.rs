@@ -61,7 +61,7 @@ pub use ids::{
     WebhookId, WorkerId,
 };
 pub use key::KeyRecord;
-pub use level::{LEVEL, RESTORE_LEVEL};
+pub use level::{LEVEL, RESTORE_LEVEL, ROOM_LEVEL};
 pub use outage::Outage;
 pub use outcome::{LogLeaf, Outcome, Refusal};
 pub use placement::{WorkerHealth, WorkerView};

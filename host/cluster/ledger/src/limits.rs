@@ -77,6 +77,9 @@ pub const RENEWALS_MAX: usize = 64;
 /// Tasks forgotten by one command, at 16 bytes each.
 pub const FORGET_MAX: usize = 128;
 
+/// Circuits released by one command, at 21 bytes each. The leader asks the archive about as many in a round.
+pub const RELEASE_MAX: usize = 128;
+
 /// Commands that one call of `plan` returns. The planner commits them and calls again until none is
 /// left, so one call must serve a thousand idle workers. A bound lets fresh submissions in between.
 pub const PLAN_MAX: usize = 1024;
@@ -92,6 +95,16 @@ pub const PLUGINS_OF_TENANT_MAX: u64 = PLUGINS_MAX / 10;
 /// Components that a tenant has put on standby and not uploaded. Each is an upload that is under way
 /// or has failed. Beyond this number, one of the others loses its mark.
 pub const AWAITED_PLUGINS_MAX: usize = 64;
+
+/// Names that stay with an owner although no plugin is shared under them any more, counted once for each
+/// tenant that had them: fifty names for each of a thousand customers, in 5 MB of a snapshot at most.
+pub const DORMANT_NAMES_MAX: usize = 50_000;
+
+/// New names between two searches for dormant ones, because each search reads every share.
+pub const DORMANT_NAMES_STEP: usize = 1_024;
+
+/// Names whose last publisher is remembered: twice as many as can be public at a time.
+pub const PUBLISHED_NAMES_MAX: usize = 20_000;
 
 /// Signers of a plugin besides its first: years of rotated keys. A further one replaces the oldest.
 pub const LATER_SIGNERS_MAX: usize = 8;
@@ -202,8 +215,8 @@ pub const BILL_ROWS_MAX: usize = 200_000;
 /// 300 bytes, so the snapshot stays under three MiB for them.
 pub const KEYS_MAX: u64 = 10_000;
 
-/// How long a revoked or expired key stays in lists, in milliseconds: 90 days. It is refused during
-/// this time and afterwards.
+/// How long a revoked or expired key stays in lists, in milliseconds: 90 days, unless a new key needs
+/// its place. It is refused during this time and afterwards.
 pub const KEY_KEPT_MS: u64 = 90 * 24 * 60 * 60 * 1000;
 
 /// Bytes of a key's label: a few words.

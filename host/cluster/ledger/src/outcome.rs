@@ -153,6 +153,8 @@ pub enum Outcome {
     WorkerNoted,
     /// The certificates of a member or of a renewal are recorded.
     CertificatesNoted,
+    /// The circuits that were unchanged are released.
+    CircuitsReleased,
 }
 
 /// A leaf that a command appended to the log of proofs.
@@ -342,8 +344,9 @@ pub enum Refusal {
     },
     /// A tenant's quota is used up.
     #[error(
-        "tenant {tenant} may have {limit} {}, has {used}, and asked for {asked} more",
-        item.unit()
+        "tenant {tenant} may have {limit} {}, has {used}, and asked for {asked} more{}",
+        item.unit(),
+        item.advice()
     )]
     Quota {
         /// The tenant whose quota is used up.
@@ -391,6 +394,16 @@ pub enum Refusal {
         /// The version.
         version: String,
     },
+    /// The cluster has as many of something as it can hold, and waiting does not help.
+    #[error("the cluster has reached its limit of {max} {items}: {advice}")]
+    Full {
+        /// What is limited, in the plural.
+        items: String,
+        /// The most allowed.
+        max: u64,
+        /// How to make room.
+        advice: String,
+    },
 }
 
 // === impl Refusal ===
@@ -427,7 +440,7 @@ impl Refusal {
             Self::WebhookExists(_) => "webhook.exists",
             Self::NoEvents(_) => "webhook.events",
             Self::UnknownDelivery { .. } => "webhook.delivery_unknown",
-            Self::Limit { .. } => "limits.ledger",
+            Self::Limit { .. } | Self::Full { .. } => "limits.ledger",
             Self::Quota { item, .. } => item.code(),
             Self::UnknownTenant(_) => "tenant.unknown",
             Self::TenantSuspended(_) => "tenant.suspended",

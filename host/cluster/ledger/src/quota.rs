@@ -115,6 +115,17 @@ impl QuotaItem {
         }
     }
 
+    /// Returns the end of a refusal's text, which says what to do if waiting does not help.
+    pub(crate) const fn advice(self) -> &'static str {
+        match self {
+            Self::Plugins => {
+                ": retire unused versions. A retired plugin counts until `archive.keep` has removed \
+                 its tasks, and for good if its key is published or revoked"
+            }
+            _ => "",
+        }
+    }
+
     /// Returns the human-readable unit of the quota.
     pub const fn unit(self) -> &'static str {
         match self {

@@ -9,6 +9,7 @@
 
 mod copies;
 mod import;
+mod release;
 mod sweep;
 
 use std::error::Error;
@@ -24,6 +25,7 @@ use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::copies::Copies;
 use self::import::import;
+use self::release::Releaser;
 use self::sweep::Sweeper;
 use crate::desk::Desk;
 use crate::desk::admin::act_view;
@@ -71,6 +73,7 @@ struct Archiver {
     desk: Desk,
     copies: Option<Copies>,
     sweeper: Sweeper,
+    releaser: Releaser,
     /// The backoff, while the archive is failing.
     failing: Option<ExponentialBackoff>,
     /// The last logged reason for not using the archive, so that it is logged only once.
@@ -91,8 +94,10 @@ struct Round<'a> {
 
 /// Runs until `stop` is cancelled.
 pub(crate) async fn run(desk: Desk, copies: Option<Copies>, stop: CancellationToken) {
+    let sweeper = Sweeper::new(desk.history.clone());
     let mut archiver = Archiver {
-        sweeper: Sweeper::new(desk.history.clone()),
+        releaser: Releaser::new(sweeper.interval()),
+        sweeper,
         desk,
         copies: copies.clone(),
         failing: None,
@@ -172,6 +177,7 @@ impl Archiver {
         }
         if coordinator.is_leading() {
             self.sweeper.sweep(archive, coordinator.now()).await;
+            self.releaser.step(coordinator, archive).await;
         }
     }
 

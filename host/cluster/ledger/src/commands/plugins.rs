@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Step;
-use crate::limits::LATER_SIGNERS_MAX;
+use crate::limits::{LATER_SIGNERS_MAX, PLUGINS_MAX};
 use crate::plugin::{is_name, is_version};
 use crate::task::new_task;
 use crate::{
@@ -86,6 +86,12 @@ impl RegisterPlugin {
         }
         state.check_fresh(task)?;
         state.leave_plugins(&idle, tenant);
+        if known.is_none()
+            && state.plugin_count() >= PLUGINS_MAX
+            && let Some(unused) = state.plugin_to_forget()
+        {
+            state.forget_plugin(unused);
+        }
         holders.entry(tenant.clone()).or_default();
         let known = known.as_ref();
         state.insert_plugin(PluginRecord {

@@ -3,15 +3,15 @@
 //! Each rule is checked twice: before data is stored, together with the tenant's other running
 //! uploads, and again by `apply`, before it changes anything.
 
-use super::within;
+use super::{has_room, within};
 use crate::limits::{
     COMPONENT_BYTES_MAX, PLUGINS_MAX, PLUGINS_OF_TENANT_MAX, TASKS_MAX,
     VERIFYING_KEY_NAMES_OF_TENANT_MAX,
 };
 use crate::quota::CORE_WINDOW_MS;
 use crate::{
-    CircuitId, Digest, Millis, PendingUploads, PluginRecord, PluginState, QuotaItem, Refusal,
-    State, TenantId,
+    CircuitId, Digest, Millis, PendingUploads, PluginRecord, QuotaItem, ROOM_LEVEL, Refusal, State,
+    TenantId,
 };
 
 // === impl State ===
@@ -72,7 +72,10 @@ impl State {
         }
         if known.is_none() {
             let left = self.plugin_count().saturating_sub(idle.len() as u64);
-            within("plugins", left + 1, PLUGINS_MAX)?;
+            if left >= PLUGINS_MAX && self.plugin_to_forget().is_none() {
+                let advice = "retire unused versions, and let `archive.keep` remove their tasks";
+                has_room("plugins", left, PLUGINS_MAX, advice)?;
+            }
             within("bytes of a component", bytes, COMPONENT_BYTES_MAX)?;
         }
         if known.is_none_or(PluginRecord::is_inspected_anew) {
@@ -96,14 +99,12 @@ impl State {
         if used < PLUGINS_OF_TENANT_MAX {
             return Ok(Vec::new());
         }
-        let published = self.published_circuits();
-        let is_idle = |plugin: &&PluginRecord| match plugin.state {
-            PluginState::Rejected(_) => true,
-            PluginState::Retired { .. } => !self.has_needed_circuits(&plugin.component, &published),
-            PluginState::Inspecting | PluginState::Ready => false,
+        // A retired plugin still verifies proofs, so no more of them go than necessary.
+        let needed = match self.level() >= ROOM_LEVEL {
+            true => used - PLUGINS_OF_TENANT_MAX + 1,
+            false => u64::MAX,
         };
-        let idle = self.held(tenant).filter(is_idle);
-        let idle: Vec<Digest> = idle.map(|plugin| plugin.component).collect();
+        let idle = self.idle_plugins(self.held(tenant), needed);
         let used = used.saturating_sub(idle.len() as u64);
         let (item, limit) = (QuotaItem::Plugins, Some(PLUGINS_OF_TENANT_MAX));
         quota(tenant, item, limit, used, 1, 0)?;

@@ -249,8 +249,12 @@ impl State {
         self.level() >= WeighCircuit::LEVEL
     }
 
-    /// Says whether a circuit has no proof, and its key is neither published nor revoked.
-    fn is_unused(&self, record: &CircuitRecord, published: &BTreeSet<CircuitId>) -> bool {
+    /// Says whether a circuit has no stored proof, and its key is neither published nor revoked.
+    pub(super) fn is_unused(
+        &self,
+        record: &CircuitRecord,
+        published: &BTreeSet<CircuitId>,
+    ) -> bool {
         let is_revoked = matches!(&record.state,
             CircuitState::Ready(facts) if self.revocation(&facts.key_digest).is_some());
         record.measured.proofs == 0 && !is_revoked && !published.contains(&record.id)

@@ -2,13 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Step, within};
+use super::{Step, has_room, within};
 use crate::limits::{
     ACTOR_BYTES_MAX, KEY_KEPT_MS, KEYS_MAX, LABEL_BYTES_MAX, QUOTAS_DEFAULT, TENANTS_MAX,
     WEIGHT_MAX,
 };
 use crate::{
-    Act, KeyId, KeyRecord, Millis, Outcome, Quotas, Refusal, State, TenantId, TenantRecord,
+    Act, KeyId, KeyRecord, Millis, Outcome, Quotas, ROOM_LEVEL, Refusal, State, TenantId,
+    TenantRecord,
 };
 
 /// Creates or changes a tenant. Absent fields keep the value that they have when the command is
@@ -29,7 +30,7 @@ pub struct PutTenant {
     pub now: Millis,
 }
 
-/// Creates an API key. Only its creator knows the secret.
+/// Creates an API key. Only its creator knows the secret. At the limit, it replaces the key that ended first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateKey {
     /// The key. Its `created_at` is also the time of the proposal.
@@ -72,8 +73,10 @@ impl PutTenant {
         let known = state.facts().tenants.get(id);
         let created_at = known.map_or(self.now, |record| record.created_at);
         if known.is_none() {
-            let count = state.facts().tenants.len() as u64 + 1;
-            within("tenants", count, TENANTS_MAX)?;
+            let count = state.facts().tenants.len() as u64;
+            let advice =
+                "a tenant cannot be deleted, so use an existing one or start a second cluster";
+            has_room("tenants", count, TENANTS_MAX, advice)?;
         }
         let record = TenantRecord {
             weight,
@@ -120,10 +123,21 @@ impl CreateKey {
             let ended = known.ended_at(now);
             ended.is_none_or(|ended| now.saturating_sub(ended) < KEY_KEPT_MS)
         };
-        let live = state.keys().filter(|known| kept(known)).count() as u64;
-        within("keys", live + 1, KEYS_MAX)?;
+        let count = state.keys().filter(|known| kept(known)).count() as u64;
+        let mut replaced = None;
+        if count >= KEYS_MAX && state.level() >= ROOM_LEVEL {
+            let ended = state
+                .keys()
+                .filter_map(|known| Some((known.ended_at(now)?, known.id)));
+            replaced = ended.min().map(|(_, id)| id);
+        }
+        let count = count - u64::from(replaced.is_some());
+        let advice = "revoke a key that is no longer used";
+        has_room("API keys", count, KEYS_MAX, advice)?;
         let facts = state.facts_mut();
-        facts.keys.retain(|_, known| kept(known));
+        facts
+            .keys
+            .retain(|id, known| kept(known) && Some(*id) != replaced);
         facts.keys.insert(key.id, key.clone());
         let act = Act::KeyCreated {
             key: key.id,

@@ -2,13 +2,17 @@
 //!
 //! Sharing needs no consent. So a name stays with the first owner that shared it with a tenant,
 //! also after that owner has unshared or retired its plugins. Only the tenant itself moves it.
+//!
+//! A name under which nothing is shared with its tenant any more is *dormant*. Beyond their limit, the
+//! owners with the most dormant names lose some, so that a flood of names frees no other owner's name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
 use super::State;
-use crate::{Digest, PluginRecord, TenantId, Visibility};
+use crate::limits::{DORMANT_NAMES_MAX, DORMANT_NAMES_STEP, PUBLISHED_NAMES_MAX};
+use crate::{Digest, PluginRecord, ROOM_LEVEL, TenantId, Visibility};
 
 /// The level from which a shared name stays with its first owner.
 pub const NAME_OWNERS_LEVEL: u32 = 13;
@@ -17,13 +21,20 @@ pub const NAME_OWNERS_LEVEL: u32 = 13;
 /// ledger cannot tell who was first, or a chosen component has several sharers.
 type Owners = BTreeSet<TenantId>;
 
-/// An entry is never removed.
+/// An entry is removed only at a limit.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct NameOwners {
     /// The owner that last made a plugin of each name public.
     published: BTreeMap<String, TenantId>,
     /// By the tenant that uses them: the names that were shared with it.
     shared: BTreeMap<TenantId, BTreeMap<String, Owners>>,
+}
+
+impl NameOwners {
+    /// Returns the number of shared names, counted once for each tenant.
+    fn count(&self) -> usize {
+        self.shared.values().map(BTreeMap::len).sum()
+    }
 }
 
 impl State {
@@ -42,9 +53,79 @@ impl State {
 
     /// Gives a plugin's name to the owner that shares it, for each tenant to which the name is new.
     pub(crate) fn bind_name(&mut self, component: &Digest, owner: &TenantId, shared: &Visibility) {
-        if self.level() >= NAME_OWNERS_LEVEL {
-            self.bind_names(&[(*component, owner.clone(), shared.clone())]);
+        if self.level() < NAME_OWNERS_LEVEL {
+            return;
         }
+        let before = self.facts.name_owners.count();
+        self.bind_names(&[(*component, owner.clone(), shared.clone())]);
+        if self.level() >= ROOM_LEVEL {
+            let count = self.facts.name_owners.count();
+            if count > DORMANT_NAMES_MAX && count / DORMANT_NAMES_STEP > before / DORMANT_NAMES_STEP
+            {
+                self.forget_dormant_names();
+            }
+            self.forget_publishers();
+        }
+    }
+
+    /// Keeps `DORMANT_NAMES_MAX` dormant names, in equal parts for the owners that have many.
+    fn forget_dormant_names(&mut self) {
+        let mut in_use = BTreeSet::new();
+        for plugin in self.plugins() {
+            for shared in plugin.holders.values() {
+                if let (Visibility::Shared(tenants), Some(facts)) = (shared, &plugin.facts) {
+                    in_use.extend(tenants.iter().map(|tenant| (tenant, &facts.name)));
+                }
+            }
+        }
+        let mut counts = BTreeMap::<&Owners, usize>::new();
+        let mut dormant = Vec::new();
+        for (tenant, names) in &self.facts.name_owners.shared {
+            for (name, owners) in names {
+                if in_use.contains(&(tenant, name)) {
+                    continue;
+                }
+                // A stranger can make such entries in another's name, but the next share restores them.
+                let rank = if owners.iter().eq(self.earlier_owner(tenant, name)) {
+                    usize::MAX
+                } else {
+                    let count = counts.entry(owners).or_default();
+                    *count += 1;
+                    *count
+                };
+                dormant.push((rank, tenant, name));
+            }
+        }
+        dormant.sort_by_key(|(rank, _, _)| *rank);
+        let surplus: Vec<_> = dormant
+            .into_iter()
+            .skip(DORMANT_NAMES_MAX)
+            .map(|(_, tenant, name)| (tenant.clone(), name.clone()))
+            .collect();
+        for (tenant, name) in surplus {
+            if let Some(names) = self.facts.name_owners.shared.get_mut(&tenant) {
+                names.remove(&name);
+            }
+        }
+    }
+
+    /// Forgets the publishers of names that are no longer public, as far as the limit needs that.
+    fn forget_publishers(&mut self) {
+        let published = &mut self.facts.name_owners.published;
+        let surplus = published.len().saturating_sub(PUBLISHED_NAMES_MAX);
+        let names = published.keys();
+        let former = names.filter(|name| !self.facts.public.contains_key(*name));
+        for name in Vec::from_iter(former.take(surplus).cloned()) {
+            published.remove(&name);
+        }
+    }
+
+    /// Returns the owner of a name that is not new to a tenant: the tenant itself if it has used the name for
+    /// its own plugins, or else the name's last publisher.
+    fn earlier_owner<'a>(&'a self, tenant: &'a TenantId, name: &str) -> Option<&'a TenantId> {
+        let own = self.facts.names.get(tenant);
+        let own = own.filter(|own| own.contains_key(name)).map(|_| tenant);
+        own.or_else(|| self.facts.name_owners.published.get(name))
     }
 
     /// Binds the names of the shares that exist, or ended by a retirement, when the cluster reaches
@@ -84,12 +165,9 @@ impl State {
             }
         }
         for ((tenant, name), sharers) in offers {
-            // A name that the tenant has used for its own plugins, or that was public, is not new.
-            let own = self.facts.names.get(tenant);
-            let own = own.filter(|own| own.contains_key(&name)).map(|_| tenant);
-            let NameOwners { published, shared } = &mut self.facts.name_owners;
-            let earlier = own.or_else(|| published.get(&name));
+            let earlier = self.earlier_owner(tenant, &name);
             let owners = earlier.map_or(sharers, |owner| Owners::from([owner.clone()]));
+            let shared = &mut self.facts.name_owners.shared;
             let names = shared.entry(tenant.clone()).or_default();
             names.entry(name).or_insert(owners);
         }

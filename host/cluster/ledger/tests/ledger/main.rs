@@ -30,6 +30,7 @@ mod outages;
 mod outgrown;
 mod plan;
 mod plugins;
+mod release;
 mod retries;
 mod room;
 mod schedule;

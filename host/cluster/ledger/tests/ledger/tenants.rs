@@ -6,10 +6,13 @@ use aureole_ledger::commands::{
     CancelTask, CompleteTask, CreateKey, PutTenant, RaiseLevel, RegisterCircuit, RegisterPlugin,
     RetirePlugin, RevokeKey, SetWeight, SharePlugin, SubmitTask,
 };
-use aureole_ledger::limits::{KEY_KEPT_MS, LABEL_BYTES_MAX, SHARED_WITH_MAX};
+use aureole_ledger::limits::{
+    KEY_KEPT_MS, KEYS_MAX, LABEL_BYTES_MAX, SHARED_WITH_MAX, TENANTS_MAX,
+};
 use aureole_ledger::{
     CORE_WINDOW_MS, CircuitId, Command, Digest, KeyId, KeyRecord, LEVEL, Millis, Outcome,
-    PluginState, Priority, QuotaItem, Quotas, Refusal, Role, TaskId, TenantId, Timings, Visibility,
+    PluginState, Priority, QuotaItem, Quotas, ROOM_LEVEL, Refusal, Role, TaskId, TenantId, Timings,
+    Visibility,
 };
 
 use crate::kit::{Ledger, digest, inspected, proved, task_id, view, wide_id};
@@ -238,6 +241,60 @@ fn keys_that_ended_long_ago_are_forgotten() {
     let _ = ledger.apply(&create(key(3, "default", now + 1 + KEY_KEPT_MS)));
     let left: Vec<KeyId> = ledger.state.keys().map(|key| key.id).collect();
     assert_eq!(left, [KeyId::from_bytes([2; 8]), KeyId::from_bytes([3; 8])]);
+}
+
+#[test]
+fn at_the_limit_a_new_key_replaces_the_one_that_ended_first_and_never_a_valid_one() {
+    let mut ledger = Ledger::new();
+    let _ = ledger.apply(
+        &RaiseLevel {
+            level: ROOM_LEVEL - 1,
+        }
+        .into(),
+    );
+    let id = |number: u64| KeyId::from_bytes(number.to_be_bytes());
+    let numbered = |number, now| KeyRecord {
+        id: id(number),
+        expires_at: (number == 7).then_some(10),
+        ..key(0, "default", now)
+    };
+    for number in 0..KEYS_MAX {
+        assert_eq!(
+            ledger.apply(&create(numbered(number, 1))),
+            Outcome::KeyCreated
+        );
+    }
+    let revoke = RevokeKey {
+        key: id(3),
+        actor: "operator".to_owned(),
+        now: 20,
+    };
+    let _ = ledger.apply(&revoke.into());
+    let more = |number| create(numbered(KEYS_MAX + number, 30));
+    assert_eq!(ledger.refusal(&more(0)).code(), "limits.ledger");
+    let _ = ledger.apply(&RaiseLevel { level: ROOM_LEVEL }.into());
+    for ended in [7, 3] {
+        assert!(ledger.state.key(&id(ended)).is_some());
+        assert_eq!(ledger.apply(&more(ended)), Outcome::KeyCreated);
+        assert!(ledger.state.key(&id(ended)).is_none());
+    }
+    assert_eq!(ledger.state.keys().count() as u64, KEYS_MAX);
+    let refusal = ledger.refusal(&more(0)).to_string();
+    assert!(refusal.contains("10000 API keys: revoke"), "{refusal}");
+}
+
+#[test]
+fn the_refusal_of_one_tenant_too_many_says_what_to_do() {
+    let mut ledger = Ledger::new();
+    for number in 0..TENANTS_MAX {
+        make(&mut ledger, &format!("t{number}"), Quotas::default());
+    }
+    let more = put(&ledger, "more", Quotas::default(), false);
+    let refusal = ledger.refusal(&more).to_string();
+    assert!(
+        refusal.contains("10000 tenants: a tenant cannot be deleted"),
+        "{refusal}"
+    );
 }
 
 #[test]

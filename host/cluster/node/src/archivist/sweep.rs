@@ -53,6 +53,11 @@ impl Sweeper {
         }
     }
 
+    /// The time between two sweeps, or the longest such time if there is no retention policy.
+    pub(super) fn interval(&self) -> Duration {
+        self.every.unwrap_or(EVERY_MAX)
+    }
+
     /// Whether there is a retention policy, and its interval has passed.
     pub(super) fn is_due(&self) -> bool {
         let has_passed = |every| self.swept.is_none_or(|swept| swept.elapsed() >= every);
