@@ -276,7 +276,7 @@ if [ -e "$dir/ca.key" ]; then
     refuse "the creation of the cluster was interrupted: remove the volumes with 'docker compose down --volumes'"
 fi
 
-aureole cluster init --dir "$dir" --coordinators "$coordinators" --http "$http,$http,$http" --workers 2
+aureole cluster init --dir "$dir" --coordinators "$coordinators" --http "$http,$http,$http" --allow-plain-http --workers 2
 archive=$dir/services/archive/password cache=$dir/services/cache/password
 fresh "$archive"
 fresh "$cache"

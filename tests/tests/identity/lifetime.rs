@@ -1,10 +1,12 @@
-//! A cluster of `cluster init --https` that no operator touches, by clocks that jump.
+//! A cluster of `cluster init --https` that no operator has touched for long, by clocks that jump.
 
 use std::fs::{self, File};
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
+use aureole_authority::{Authority, Role};
 use aureole_servers::free_address;
 use aureole_tests::{Faults, cli, eventually, params_dir, plugin, share_code};
 
@@ -21,7 +23,8 @@ struct Site {
 // === impl Site ===
 
 impl Site {
-    fn new() -> anyhow::Result<Self> {
+    /// `flags` are further ones for `cluster init`.
+    fn new(flags: &str) -> anyhow::Result<Self> {
         let (folder, api) = (tempfile::tempdir()?, free_address()?);
         let site = Self {
             clock: Faults::new(folder.path())?,
@@ -31,7 +34,7 @@ impl Site {
         };
         let internal = &site.internal;
         site.run(&format!(
-            "cluster init --dir D --coordinators {internal} --https {api} --workers 1"
+            "cluster init --dir D --coordinators {internal} --https {api} --workers 1{flags}"
         ))?;
         for name in ["D/coordinator-1", "D/worker-1"] {
             share_code(&site.folder.path().join(name))?;
@@ -81,7 +84,7 @@ pub(crate) fn keep_first_certificate(file: &Path) -> anyhow::Result<()> {
 #[tokio::test]
 async fn an_untouched_cluster_proves_on_day_400_and_after_restarts_until_its_tenth_year()
 -> anyhow::Result<()> {
-    let site = Site::new()?;
+    let site = Site::new("")?;
     fs::remove_file(site.folder.path().join("D/ca.key"))?;
     let start = || anyhow::Ok([site.serve("coordinator-1")?, site.serve("worker-1")?]);
     let works = async || {
@@ -109,7 +112,7 @@ async fn an_untouched_cluster_proves_on_day_400_and_after_restarts_until_its_ten
 #[tokio::test]
 async fn an_expired_certificate_of_the_api_stops_only_the_api_until_new_files_come()
 -> anyhow::Result<()> {
-    let site = Site::new()?;
+    let site = Site::new("")?;
     keep_first_certificate(&site.folder.path().join("D/coordinator-1/tls/api.pem"))?;
     site.day(400)?;
     let _coordinator = site.serve("coordinator-1")?;
@@ -121,4 +124,72 @@ async fn an_expired_certificate_of_the_api_stops_only_the_api_until_new_files_co
     ensure!(format!("{refused:#}").contains("expired"), "{refused:#}");
     site.run("cluster certificate --dir D --role coordinator --name coordinator-1 -o D/coordinator-1/tls")?;
     site.succeeds("plugin list").await.map(drop)
+}
+
+#[tokio::test]
+async fn the_authority_is_replaced_on_day_400_although_the_operators_copies_have_expired()
+-> anyhow::Result<()> {
+    let site = Site::new(" --enrol")?;
+    // The processes run in `D`, which stands for their machines. The operator's folder is `safe`.
+    let [machines, safe] = ["D", "safe"].map(|name| site.folder.path().join(name));
+    let authority = Authority::load(&machines)?;
+    let processes = [
+        (Role::Coordinator, "coordinator-1"),
+        (Role::Worker, "worker-1"),
+    ];
+    for (role, name) in processes {
+        // As releases up to 0.1.4 made them.
+        let identity = authority.issue_for(role, name, Duration::from_secs(365 * 86_400))?;
+        identity.store(&machines.join(name).join("tls"))?;
+    }
+    let copied = Command::new("cp")
+        .arg("-a")
+        .args([&machines, &safe])
+        .status()?;
+    ensure!(copied.success());
+    let start = || anyhow::Ok([site.serve("coordinator-1")?, site.serve("worker-1")?]);
+    let mut running = start()?;
+    fs::write(
+        site.folder.path().join("preimage.wasm"),
+        plugin("preimage")?,
+    )?;
+    site.succeeds("plugin upload preimage.wasm").await?;
+    site.day(250)?;
+    for (_, name) in processes {
+        let read = |folder: &Path| fs::read(folder.join(name).join("tls/node.pem"));
+        let is_renewed = || async { Ok((read(&machines)? != read(&safe)?).then_some(())) };
+        eventually("a process to renew its certificate", is_renewed).await?;
+    }
+    site.day(400)?;
+    for step in ["new", "renew", "drop"] {
+        let line = format!("--output json cluster authority {step} --dir safe");
+        let said: serde_json::Value = serde_json::from_str(&site.succeeds(&line).await?)?;
+        drop(running);
+        for file in said["files"].as_array().context("no files")? {
+            let file = Path::new(file.as_str().context("no path")?).strip_prefix("safe")?;
+            fs::copy(safe.join(file), machines.join(file))?;
+        }
+        running = start()?;
+        site.succeeds("plugin list").await.context(step)?;
+        site.run("prove preimage --example").context(step)?;
+    }
+    Ok(())
+}
+
+#[test]
+fn an_api_without_tls_listens_beyond_loopback_only_when_that_is_allowed() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let init = |flags: &str| {
+        let line = format!("cluster init --dir D --coordinators 127.0.0.1:1 --http {flags}");
+        cli::aureole(None, folder.path(), line.split(' '))
+    };
+    for address in ["0.0.0.0:8080", "[::]:8080", "192.0.2.1:8080"] {
+        let refused = init(address)?;
+        ensure!(
+            refused.code == Some(1) && refused.stderr.contains("write --https"),
+            "{refused:?}"
+        );
+        ensure!(!folder.path().join("D").exists(), "something was written");
+    }
+    init("0.0.0.0:8080 --allow-plain-http")?.text().map(drop)
 }

@@ -61,7 +61,7 @@ pub(crate) enum Cluster {
             required = true
         )]
         coordinators: Vec<String>,
-        /// Address of each coordinator's API, without TLS; without this or --https, coordinators serve none
+        /// Address of each coordinator's API on loopback, without TLS; without this or --https, coordinators serve none
         #[arg(long, value_name = "ADDRESS,...", value_delimiter = ',')]
         http: Vec<SocketAddr>,
         /// Address of each coordinator's API, with TLS. Clients then need AUREOLE_CA_FILE=DIR/admin/ca.pem
@@ -72,6 +72,9 @@ pub(crate) enum Cluster {
             conflicts_with = "http"
         )]
         https: Vec<SocketAddr>,
+        /// Let --http listen beyond loopback. Only for a network that encrypts, or behind a proxy that adds TLS
+        #[arg(long, requires = "http")]
+        allow_plain_http: bool,
         /// Workers to make certificates for
         #[arg(long, value_name = "N", default_value_t = 0)]
         workers: u32,
@@ -126,8 +129,8 @@ pub(crate) enum Cluster {
     },
     /// Replace a stolen or old certificate authority while the cluster works
     ///
-    /// Run `new`, `renew` and `drop` in this order. Each changes the folders below DIR. Bring them to their machines
-    /// before the next step; the processes take them without a restart. The folders of revoked and removed processes
+    /// Run `new`, `renew` and `drop` in this order. Each changes files below DIR, and lists them. Bring only those to
+    /// their machines before the next step; the processes take them without a restart. The folders of revoked and removed processes
     /// are left out.
     #[command(subcommand)]
     Authority(AuthorityStep),

@@ -4,6 +4,7 @@
 mod authority;
 mod revoke;
 
+use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
@@ -28,10 +29,14 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
             coordinators,
             http,
             https,
+            allow_plain_http,
             workers,
             enrol,
             origin,
         } => {
+            if !allow_plain_http {
+                check_loopback(&http)?;
+            }
             let plan = Plan {
                 coordinators,
                 https: !https.is_empty(),
@@ -115,6 +120,18 @@ async fn add(
         }
     };
     Ok(operator.add_with_progress(id, address, retrying).await?)
+}
+
+/// Refuses an API without TLS that other machines could call.
+fn check_loopback(addresses: &[SocketAddr]) -> anyhow::Result<()> {
+    for address in addresses {
+        ensure!(
+            address.ip().to_canonical().is_loopback(),
+            "--http {address} would let API keys and private inputs cross the network without TLS: write --https in \
+             place of --http, or add --allow-plain-http if a proxy or the network itself encrypts them"
+        );
+    }
+    Ok(())
 }
 
 fn init(context: &Context, dir: &Path, plan: &Plan) -> anyhow::Result<()> {

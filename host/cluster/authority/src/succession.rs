@@ -3,6 +3,9 @@
 //! Each step only writes files, which the operator then brings to the processes. No process gets the new authority's
 //! trust or signature over the network, because the old authority may be a thief's by now. A step that was
 //! interrupted can be repeated.
+//!
+//! Each step names only the files that it wrote. A process may have renewed its certificate on its own machine, and the
+//! copy here may have expired.
 
 use std::path::{Path, PathBuf};
 
@@ -12,8 +15,8 @@ use crate::authority::KEY;
 use crate::credentials::facts_of;
 use crate::identity::{AUTHORITY, CERTIFICATE};
 use crate::{
-    Authority, AuthorityError, Certificate, FileError, Name, read_certificates, write_private,
-    write_public,
+    API_CERTIFICATE, API_KEY, Authority, AuthorityError, Certificate, FileError, Identity, Name,
+    read_certificates, write_private, write_public,
 };
 
 /// Where the old key waits until its authority is dropped.
@@ -74,7 +77,7 @@ impl Succession {
         self.denylist.denies(&facts)
     }
 
-    /// Makes a new authority, unless one is waiting to replace the old. Returns the folders, which now trust both.
+    /// Makes a new authority, unless one is waiting to replace the old. Returns the files that trust both.
     ///
     /// # Errors
     /// [`AuthorityError`].
@@ -94,7 +97,7 @@ impl Succession {
         self.spread()
     }
 
-    /// Gives a new key and certificate to each folder that has one of the old authority. Returns those folders.
+    /// Gives a new key and certificate to each folder that has one of the old authority. Returns the new files.
     ///
     /// # Errors
     /// [`AuthorityError::NoSuccessor`], or another [`AuthorityError`].
@@ -106,7 +109,10 @@ impl Succession {
         for Holder { folder, name, .. } in self.outdated()? {
             self.authority
                 .furnish(name.role, &name.process, &[], &folder)?;
-            renewed.push(folder);
+            renewed.extend(Identity::files(&folder));
+            if self.authority.api_hosts_in(&folder).is_some() {
+                renewed.extend([API_CERTIFICATE, API_KEY].map(|name| folder.join(name)));
+            }
         }
         Ok(renewed)
     }
@@ -122,7 +128,7 @@ impl Succession {
         }
     }
 
-    /// Ends the trust in the old authority. Returns the folders, which now trust only the new one.
+    /// Ends the trust in the old authority. Returns the files that trust only the new one.
     ///
     /// # Errors
     /// As [`Self::check_renewed`].
@@ -151,20 +157,21 @@ impl Succession {
     }
 
     /// Writes the trusted authorities into each folder, and the key into those of coordinators that sign.
+    /// Returns those files.
     fn spread(&self) -> Result<Vec<PathBuf>, AuthorityError> {
         let holders = self.holders()?.into_iter().filter(|it| !self.denies(it));
-        let folders = Vec::from_iter(holders.map(|it| it.folder));
-        for folder in &folders {
-            write_public(
-                &folder.join(AUTHORITY),
-                self.authority.certificate_pem().as_bytes(),
-            )?;
-            if folder.join(KEY).exists() {
-                self.authority.store(folder)?;
+        let mut files = Vec::new();
+        for Holder { folder, .. } in holders {
+            let (trusted, key) = (folder.join(AUTHORITY), folder.join(KEY));
+            write_public(&trusted, self.authority.certificate_pem().as_bytes())?;
+            files.push(trusted);
+            if key.exists() {
+                self.authority.store(&folder)?;
+                files.push(key);
             }
         }
         self.authority.update_browser_file(&self.folder, None)?;
-        Ok(folders)
+        Ok(files)
     }
 
     fn outdated(&self) -> Result<Vec<Holder>, FileError> {
@@ -234,7 +241,8 @@ mod tests {
             Err(AuthorityError::NoSuccessor)
         ));
 
-        succession.trust_both().unwrap();
+        let trust = [worker.join("ca.pem")];
+        assert_eq!(succession.trust_both().unwrap(), trust);
         let new = succession.authority();
         succession.trust_both().unwrap();
         assert_eq!((succession.authority(), trusted()), (new, 2));
@@ -243,9 +251,9 @@ mod tests {
             Err(AuthorityError::NotRenewed { .. })
         ));
 
-        assert_eq!(succession.renew_all().unwrap(), [worker.as_path()]);
+        assert_eq!(succession.renew_all().unwrap(), Identity::files(&worker));
         assert!(succession.renew_all().unwrap().is_empty());
-        succession.drop_old().unwrap();
+        assert_eq!(succession.drop_old().unwrap(), trust);
         let identity = Identity::load(&worker, Role::Worker).unwrap();
         assert_eq!((identity.facts().authority, trusted()), (new, 1));
         assert_eq!(identity.name().cluster, old.cluster());

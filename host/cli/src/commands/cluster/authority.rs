@@ -26,7 +26,7 @@ pub(super) async fn run(context: &Context, step: AuthorityStep) -> anyhow::Resul
         None => (None, Operator::kept_denylist(&admin)),
     };
     let mut succession = Succession::open(&given.dir, denylist)?;
-    let (folders, next) = match &step {
+    let (files, next) = match &step {
         AuthorityStep::New(_) => (
             succession.trust_both()?,
             "give admin/ca.pem to the API's clients and admin/browser-ca.pem to browsers, and replace the workers \
@@ -49,13 +49,16 @@ pub(super) async fn run(context: &Context, step: AuthorityStep) -> anyhow::Resul
         }
     };
     let (authority, left_out) = (succession.authority(), succession.left_out()?);
-    let made = json!({"authority": authority, "folders": folders, "left_out": left_out});
+    let mut folders = Vec::from_iter(files.iter().filter_map(|file| file.parent()));
+    folders.dedup();
+    let made =
+        json!({"authority": authority, "files": files, "folders": folders, "left_out": left_out});
     print::result(context.output, &made, |_| {
         print::line(format_args!(
-            "the authority is {authority}; copy each of these folders to its machine:"
+            "the authority is {authority}; copy only these files to their machines, whose other files may be newer:"
         ));
-        for folder in &folders {
-            print::line(format_args!("  {}", folder.display()));
+        for file in &files {
+            print::line(format_args!("  {}", file.display()));
         }
         for folder in &left_out {
             print::line(format_args!(
@@ -94,7 +97,7 @@ async fn check_unused(succession: &Succession, operator: &Operator) -> anyhow::R
     let old = Vec::from_iter(old.map(|it| format!("{} {}", it.id, it.name)).chain(silent));
     ensure!(
         old.is_empty(),
-        "these may still use the old authority:\n  {}\ngive them their new folders and wait a minute, or shut them \
+        "these may still use the old authority:\n  {}\ngive them their new files and wait a minute, or shut them \
          out with --force",
         old.join("\n  ")
     );
