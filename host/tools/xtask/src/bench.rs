@@ -119,6 +119,12 @@ enum Bench {
         #[arg(long)]
         proof_ms: Option<u32>,
     },
+    /// A coordinator's memory and disk while it finishes many tasks
+    Soak {
+        /// Tasks to finish, a multiple of 2,000
+        #[arg(long, default_value_t = 200_000)]
+        tasks: u32,
+    },
     /// Proofs per second with one and with two workers of one thread each
     Scale {
         /// Proofs of a round
@@ -214,7 +220,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The benches of the platform's page. `neighbour` and `fleet` are tests of load, whose
+/// The benches of the platform's page. `neighbour`, `fleet` and `soak` are tests of load, whose
 /// figures are in `docs/bench-methods.md` and `docs/operating/size.md`.
 fn all(quick: bool) -> Vec<Bench> {
     let of = |full, few| if quick { few } else { full };
@@ -390,6 +396,7 @@ impl Bench {
             Self::Neighbour { calls } => own("neighbour", calls),
             Self::Failover { kills } => own("failover", kills),
             Self::Scale { proofs } => own("scale", proofs),
+            Self::Soak { tasks } => own("soak", tasks),
             Self::Witness { witnesses } => own("witness", witnesses),
         }
     }
