@@ -202,7 +202,7 @@ coordinator:
   # With ext4, each GiB has inodes for 32,000 stored proofs, so 20Gi lasts a week at one proof a second.
   # Set archive.keep or objectStore.url before that: see docs/operating/size.md.
   storage: 20Gi
-  # null uses the cluster's default. A class with XFS holds up to four times as many proofs.
+  # null uses the cluster's default. A class with XFS holds about three times as many proofs.
   storageClass: null
   resources:
     requests: {cpu: 500m, memory: 1Gi}
