@@ -115,13 +115,13 @@ async fn a_retired_plugin_is_released_only_after_the_archive_has_lost_its_tasks(
     for tenant in ["lasting", "brief"] {
         let client = client_of(node.url(), tenant, Role::Author).await?;
         let component = Constant::new(tenant, multiply().0, multiply().1).build();
-        client
+        let (plugin, _) = client
             .upload_plugin(component.into(), PATIENCE, |_, _| {})
             .await?;
         let task = client.submit_to(tenant, &0).await?;
         circuits.push(task.circuit.expect("a proof has a circuit"));
         in_archive(&node, &task.id).await?;
-        client.retire_plugin(tenant).await?;
+        client.retire_plugin(&plugin.digest).await?;
     }
     let is_released = |circuit: &str| {
         let log = node.log()?;
