@@ -18,7 +18,7 @@ codes! {
         "Give name@version or the component's digest, as in DELETE /api/v1/plugins/{name}/{version}.";
     VERSION_IMMUTABLE = "plugin.version_immutable", 409, "this version exists with other content",
         "A published version of a plugin cannot be changed.",
-        "Raise the version in the plugin's Cargo.toml.";
+        "Raise the version of the plugin's crate. For a circuit from circom, build with a higher `--version`.";
     PUBLIC_NAME_TAKEN = "plugin.public_name_taken", 409, "another public plugin has this name and version",
         "The name and version of a public plugin must be unique in the whole cluster.",
         "Raise the version, or share the plugin with named tenants only.";
@@ -36,7 +36,7 @@ codes! {
         "Build in release mode with `strip` and `opt-level = \"s\"`.";
     NOT_COMPONENT = "plugin.not_component", 422, "the file is not a WebAssembly component",
         "The file is a WebAssembly core module, or not WebAssembly at all.",
-        "Build the plugin with `aureole plugin build`. To make a component of another core module, use `aureole plugin encode`.";
+        "Build the plugin with `aureole plugin build`, which takes a crate or circom's `.r1cs` file. To make a component of another core module, use `aureole plugin encode`.";
     MALFORMED = "plugin.malformed", 422, "the component is malformed",
         "The file is truncated, or is not valid WebAssembly.",
         "Upload the file exactly as the build wrote it.";
@@ -74,7 +74,7 @@ codes! {
         "A part of the description is missing, too long or invalid.",
         "Correct the field that the detail names.";
     TRAP = "plugin.trap", 422, "the plugin crashed",
-        "The plugin's code ended with a WebAssembly trap, usually a Rust panic.",
+        "The plugin's code ended with a WebAssembly trap: usually a Rust panic, or in circom an index outside its array.",
         "Run the plugin's own tests with this input. The detail names the kind of trap.";
     TIMEOUT = "plugin.timeout", 422, "the plugin ran too long",
         "The processor time of each call is limited.",
@@ -84,7 +84,7 @@ codes! {
         "Use less memory. The detail names the limit.";
     STACK_OVERFLOW = "plugin.stack_overflow", 422, "the plugin's stack overflowed",
         "A plugin's stack is limited.",
-        "Look for deep recursion. Keep large arrays in a `Vec`, or raise `stack-mib` in the plugin's Cargo.toml.";
+        "Look for deep recursion, also in circom's functions. In Rust, keep large arrays in a `Vec`, or raise `stack-mib` in the crate's manifest.";
     TABLE_LIMIT = "plugin.table_limit", 422, "the plugin's WebAssembly table grew too large",
         "The size of WebAssembly tables is limited.",
         "Use fewer table entries. The detail names the limit.";

@@ -31,7 +31,7 @@ use crate::arguments::Plugin;
 pub(crate) async fn run(context: &Context, verb: Plugin) -> anyhow::Result<ExitCode> {
     match verb {
         Plugin::New(options) => new::run(context, options)?,
-        Plugin::Build(options) => build::run(context, &options)?,
+        Plugin::Build(options) => build::run(context, &options).await?,
         Plugin::Encode(options) => encode::run(context, &options)?,
         Plugin::Check(options) => return check::run(context, &options).await,
         Plugin::Test(options) => return test::run(context, &options).await,

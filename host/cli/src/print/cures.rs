@@ -69,8 +69,9 @@ const CURES: &[(&str, &str, &str)] = &[
     (
         "plugin.trap",
         "",
-        "Correct the code that stopped. `shape` has no witness to unwrap, and `assign` refuses a bad input with a \
-         `Problem`. `native::mock` repeats the call under `cargo test`.",
+        "Correct the code that stopped. In Rust, the circuit for the key has no witness to unwrap, `assign` refuses a \
+         bad input with a `Problem`, and `native::mock` repeats the call under `cargo test`. In circom, guard each \
+         index that depends on a signal with an `assert`.",
     ),
     (
         "circuit.backend",

@@ -12,7 +12,8 @@ const DEPTH_MAX = 8;
 const PROPERTIES_MAX = 64;
 const ITEMS_MAX = 256;
 
-// Resolves references within the schema, and unwraps `anyOf [T, null]` to T.
+// Resolves references within the schema, and unwraps `anyOf [T, null]` to T. An alternative with `"x-form": false` is
+// for programs, and gets no fields.
 const resolve = (schema, root, left = 16) => {
   if (schema === true || schema === undefined || typeof schema !== "object" || left === 0) return {};
   if (typeof schema.$ref === "string" && schema.$ref.startsWith("#")) {
@@ -23,10 +24,12 @@ const resolve = (schema, root, left = 16) => {
   }
   const options = schema.anyOf ?? schema.oneOf;
   if (Array.isArray(options)) {
-    const real = options.filter((option) => option?.type !== "null");
+    const shown = options.filter((option) => option?.["x-form"] !== false);
+    const real = shown.filter((option) => option?.type !== "null");
     if (real.length === 1) {
       const { anyOf, oneOf, ...beside } = schema;
-      return { ...resolve(real[0], root, left - 1), ...beside, nullable: true };
+      const nullable = shown.length > real.length;
+      return { ...resolve(real[0], root, left - 1), ...beside, ...(nullable && { nullable }) };
     }
   }
   if (Array.isArray(schema.type)) {

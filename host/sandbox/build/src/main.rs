@@ -56,6 +56,7 @@ fn main() -> anyhow::Result<()> {
                 BuiltPlugin::write(&zkir::build(&workspace)?, &workspace.join("target/zkir"))?
             ),
             "lower" => lower(&arguments.next().context("`lower` needs a module's file")?)?,
+            "raise" => raise(&arguments.next().context("`raise` needs a module's file")?)?,
             "edit" => {
                 let mut next = || {
                     arguments.next().context(
@@ -65,7 +66,7 @@ fn main() -> anyhow::Result<()> {
                 edit(&next()?, next()?.as_ref(), next()?.as_ref())?;
             }
             _ => bail!(
-                "unknown argument `{what}`: give first-party, fixtures, bundled, short, benches, long, zkir, lower or edit"
+                "unknown argument `{what}`: give first-party, fixtures, bundled, short, benches, long, zkir, lower, raise or edit"
             ),
         }
     }
@@ -79,6 +80,13 @@ fn lower(path: &str) -> anyhow::Result<()> {
         .and_then(|raised| lower_wide_arithmetic(&raised))
         .map_err(anyhow::Error::from_boxed)?;
     fs::write(path, lowered).with_context(|| format!("could not write {path}"))
+}
+
+/// Gives the 128-bit products in a module's file the sandbox's instructions, for `cargo xtask modules`.
+fn raise(path: &str) -> anyhow::Result<()> {
+    let module = fs::read(path).with_context(|| format!("could not read {path}"))?;
+    let raised = raise_wide_arithmetic(&module).map_err(anyhow::Error::from_boxed)?;
+    fs::write(path, raised).with_context(|| format!("could not write {path}"))
 }
 
 /// Copies a crate with edits, for `cargo xtask modules`. Unchanged files keep their dates, so cargo builds nothing again.

@@ -249,8 +249,8 @@ impl std::fmt::Display for TrapKind {
         f.write_str(match self {
             Self::Unreachable => "unreachable code was reached (a panic)",
             Self::MemoryOutOfBounds => {
-                "memory access out of bounds. In safe Rust this is a stack overflow: keep large arrays in a `Vec`, or \
-                 raise `stack-mib` below [package.metadata.aureole] in the plugin's Cargo.toml"
+                "memory access out of bounds. In circom this is an index outside its array. In safe Rust it is a stack \
+                 overflow: keep large arrays in a `Vec`, or raise `stack-mib` below [package.metadata.aureole]"
             }
             Self::TableOutOfBounds => "table access out of bounds",
             Self::IndirectCallToNull => "indirect call to a null entry",

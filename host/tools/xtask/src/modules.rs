@@ -39,6 +39,8 @@ pub(crate) enum Part {
     Verifier,
     /// The prover for browsers and Node
     Prover,
+    /// The adapter that each plugin from circom contains
+    Circom,
 }
 
 /// Builds these parts, or all if the list is empty. The others are copied as they are committed.
@@ -59,6 +61,7 @@ pub(crate) fn build(workspace: &Path, parts: &[Part]) -> anyhow::Result<PathBuf>
             Part::Plugins => plugins(workspace, &out)?,
             Part::Verifier => verifier::build(workspace, &out)?,
             Part::Prover => prover::build(workspace, &out)?,
+            Part::Circom => circom_adapter(workspace, &out.join("adapter.wasm"))?,
         }
     }
     // An npm package cannot have links. git stores the two equal files once.
@@ -102,6 +105,17 @@ fn plugins(workspace: &Path, out: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
+fn circom_adapter(workspace: &Path, out: &Path) -> anyhow::Result<()> {
+    const TARGET: &str = "wasm32-unknown-unknown";
+    shell::step("building the adapter for circom");
+    let no_randomness = r#"--cfg=getrandom_backend="unsupported""#;
+    let mut cargo = wasm::cargo(workspace, TARGET, "adapter", &[no_randomness])?;
+    shell::run(cargo.arg("--package=aureole-circom-adapter"))?;
+    let built = format!("target/{TARGET}/adapter/aureole_circom_adapter.wasm");
+    copy(&workspace.join(built), out)?;
+    shell::run(wasm::aureole_build(workspace)?.arg("raise").arg(out))
+}
+
 fn zkir_sources(workspace: &Path) -> anyhow::Result<String> {
     let mut files = tidy::tracked(workspace)?;
     files.retain(|file| {
@@ -125,13 +139,14 @@ fn zkir_sources(workspace: &Path) -> anyhow::Result<String> {
 // === impl Part ===
 
 impl Part {
-    const ALL: [Self; 3] = [Self::Plugins, Self::Verifier, Self::Prover];
+    const ALL: [Self; 4] = [Self::Plugins, Self::Verifier, Self::Prover, Self::Circom];
 
     pub(crate) const fn folder(self) -> &'static str {
         match self {
             Self::Plugins => "plugins/bundled",
             Self::Verifier => "host/verify/page/web",
             Self::Prover => "host/prove/page/web",
+            Self::Circom => "host/circom/module",
         }
     }
 }

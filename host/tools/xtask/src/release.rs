@@ -42,6 +42,8 @@ enum Step {
     Verifier,
     /// Renew the prover for browsers and Node
     Prover,
+    /// Renew the adapter for circom
+    Circom,
     /// Renew the licences that the image and the pages /verify and /prove carry
     Licences,
     /// Pack the crates
@@ -75,6 +77,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         (Step::Plugins, Part::Plugins),
         (Step::Verifier, Part::Verifier),
         (Step::Prover, Part::Prover),
+        (Step::Circom, Part::Circom),
     ];
     let parts: Vec<_> = parts
         .into_iter()

@@ -66,6 +66,13 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("plugins/audit", &["ir", "sdk"]),
     ("host/sandbox/build", &["lower", "releases"]),
     ("host/sandbox/lower", &[]),
+    ("host/circom/check", &["ir", "bn254"]),
+    ("host/circom/tables", &["ir", "bn254"]),
+    ("host/circom/adapter", &["ir", "sdk", "circom-tables"]),
+    (
+        "host/circom/translate",
+        &["ir", "bn254", "circom-check", "circom-tables"],
+    ),
     ("host/sandbox/schema", &["ir"]),
     ("host/tools/features", &[]),
     ("host/cluster/ledger", &["receipts"]),

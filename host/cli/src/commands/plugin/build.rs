@@ -1,8 +1,11 @@
 //! `aureole plugin build`: builds a plugin's component. The bytes do not depend on the folder.
 
+#[cfg(feature = "evm")]
+mod circom;
+
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use aureole_build::{Component, Locked};
 use clap::Args;
 use serde_json::json;
@@ -12,17 +15,19 @@ use crate::bundle::Chain;
 use crate::commands::Context;
 use crate::print;
 
-/// Build a plugin's component.
+/// Build a plugin's component from a crate or from a circom circuit.
 ///
-/// The bytes depend only on the sources, Cargo.lock and the toolchain, so the digest shows which sources a
+/// From circom, the same files always give the same key, and each build checks that no constraint is lost.
+///
+/// From a crate, the bytes depend only on the sources, Cargo.lock and the toolchain, so the digest shows which sources a
 /// node runs. Compilers, flags and profiles from the environment and from cargo's configuration files are
 /// ignored. A ported crate keeps the locked versions, patches, features and settings of its own workspace.
 #[derive(Debug, Args)]
 pub(crate) struct Build {
-    /// Folder of the plugin's crate
-    #[arg(value_name = "DIR", default_value = ".")]
-    folder: PathBuf,
-    /// Copy the component here as well
+    /// Folder of the plugin's crate, or circom's FILE.r1cs, or FILE.circom if circom is installed
+    #[arg(value_name = "PATH", default_value = ".")]
+    path: PathBuf,
+    /// Write the component here [default: in the crate's target folder, or FILE.wasm in the current folder]
     #[arg(short = 'o', long = "out", value_name = "FILE")]
     out: Option<PathBuf>,
     /// Fail if Cargo.lock, or a setting that is copied from a ported crate, would have to change
@@ -34,28 +39,82 @@ pub(crate) struct Build {
     /// Chain whose contracts are to verify the proofs. A crate with the feature `evm` is built with it
     #[arg(long = "for", value_name = "CHAIN")]
     chain: Option<Chain>,
+    #[command(flatten)]
+    circom: Circom,
+}
+
+/// What only a circuit from circom takes.
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+#[command(next_help_heading = "For circom")]
+struct Circom {
+    /// Folder in which circom looks for included files; may be repeated
+    #[arg(short = 'l', long = "library", value_name = "DIR")]
+    libraries: Vec<PathBuf>,
+    /// The plugin's name [default: that of the file]
+    #[arg(long, value_name = "NAME")]
+    name: Option<String>,
+    /// The plugin's version. A published version cannot be changed [default: 0.1.0]
+    #[arg(long, value_name = "VERSION")]
+    version: Option<String>,
+    /// circom's witness module [default: FILE_js/FILE.wasm beside FILE.r1cs]
+    #[arg(long, value_name = "FILE")]
+    witness: Option<PathBuf>,
+    /// circom's list of signals [default: FILE.sym beside FILE.r1cs]
+    #[arg(long, value_name = "FILE")]
+    sym: Option<PathBuf>,
 }
 
 /// Builds and says what came of it.
-pub(super) fn run(context: &Context, options: &Build) -> anyhow::Result<()> {
+pub(super) async fn run(context: &Context, options: &Build) -> anyhow::Result<()> {
+    let ending = options.path.extension().unwrap_or_default();
+    let (component, path) = if (ending == "r1cs" || ending == "circom") && !options.path.is_dir() {
+        from_circom(context, options).await?
+    } else {
+        from_crate(options)?
+    };
+    show(context, &component, &path)
+}
+
+#[cfg(feature = "evm")]
+async fn from_circom(context: &Context, options: &Build) -> anyhow::Result<(Component, PathBuf)> {
+    circom::build(
+        context,
+        &options.path,
+        &options.circom,
+        options.out.as_deref(),
+    )
+    .await
+}
+
+#[cfg(not(feature = "evm"))]
+async fn from_circom(_: &Context, _: &Build) -> anyhow::Result<(Component, PathBuf)> {
+    anyhow::bail!(
+        "this program was built without the feature `evm`, which circom's circuits need: install the whole program \
+         with `cargo install --locked --path host/cli`"
+    )
+}
+
+fn from_crate(options: &Build) -> anyhow::Result<(Component, PathBuf)> {
+    ensure!(
+        options.circom == Circom::default(),
+        "-l, --name, --version, --witness and --sym are for a .r1cs or .circom file, and {} is neither",
+        options.path.display()
+    );
     let locked = if options.locked {
         Locked::Yes
     } else {
         Locked::No
     };
-    let Build {
-        folder, sdk, chain, ..
-    } = options;
     let source::Built {
         component,
         mut path,
         ..
-    } = source::build(folder, sdk.as_deref(), *chain, locked)?;
+    } = source::build(&options.path, options.sdk.as_deref(), options.chain, locked)?;
     if let Some(out) = &options.out {
         component.write(out)?;
         path.clone_from(out);
     }
-    show(context, &component, &path)
+    Ok((component, path))
 }
 
 /// Says where a component is and what it is called.

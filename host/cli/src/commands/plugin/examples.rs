@@ -100,7 +100,7 @@ pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<Example>> {
     }
     ensure!(
         !examples.is_empty(),
-        "{} has no examples: write `examples/NAME.json` with name, input and expect, such as \
+        "{} has no examples: give --input FILE, or write `examples/NAME.json` with name, input and expect, such as \
          {{\"name\": \"good\", \"input\": {{}}, \"expect\": \"proves\"}}",
         folder.display()
     );
@@ -182,6 +182,14 @@ impl Example {
             public: Elements::default(),
             is_private: false,
         }
+    }
+
+    /// A user's own input, which must give a proof.
+    pub(crate) fn of_file(file: &Path, params: Option<Value>) -> anyhow::Result<Self> {
+        Ok(Self {
+            is_private: true,
+            ..Self::good(file.display().to_string(), params, read_json(file)?)
+        })
     }
 }
 

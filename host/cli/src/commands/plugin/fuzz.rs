@@ -169,11 +169,7 @@ async fn open(
     let mut all = match &options.input {
         Some(file) => {
             let params = options.params.as_deref().map(read_json).transpose()?;
-            let example = Example::good(file.display().to_string(), params, read_json(file)?);
-            vec![Example {
-                is_private: true,
-                ..example
-            }]
+            vec![Example::of_file(file, params)?]
         }
         None => audit::examples_in(options.source.folder())?,
     };

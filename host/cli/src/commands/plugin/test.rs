@@ -55,6 +55,9 @@ pub(crate) struct Test {
     /// Folder of the crate with the examples, where PATH is a component's file
     #[arg(long, value_name = "DIR", default_value = ".")]
     examples: PathBuf,
+    /// JSON file with an input that must give a proof, in place of the examples
+    #[arg(long, value_name = "FILE")]
+    input: Option<PathBuf>,
     /// Do not build a ported crate natively to compare its key with the plugin's
     #[arg(long)]
     no_compare: bool,
@@ -123,7 +126,10 @@ struct Bench {
 /// Runs all examples and prints what became of them.
 pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<ExitCode> {
     let folder = options.source.folder().unwrap_or(&options.examples);
-    let examples = examples::read(folder)?;
+    let examples = match &options.input {
+        Some(file) => vec![Example::of_file(file, None)?],
+        None => examples::read(folder)?,
+    };
     let file = AuditFile::read(folder)?;
     let Source { sdk, chain, .. } = &options.source;
     let build = |folder| source::build(folder, sdk.as_deref(), *chain, Locked::No);

@@ -10,6 +10,7 @@ const OWNERS: [(&str, &[&str]); 30] = [
     (
         "wasmparser",
         &[
+            "host/circom/translate",
             "host/cli",
             "host/sandbox/build",
             "host/sandbox/lower",

@@ -1,0 +1,118 @@
+//! Translates circom's output into the module of a plugin.
+//!
+//! ```text
+//! .r1cs ── passes ──▸ few polynomials ── rows ──▸ layout ──┐
+//! .sym ─── signals ─▸ names, inputs, schema ───────────────┼─ link ──▸ module, and a certificate
+//! .wasm ── circom's witness module, and our adapter ───────┘
+//! ```
+//!
+//! Nothing here is trusted. The caller runs the finished plugin in the sandbox, and gives its circuit and the
+//! certificate to `aureole_circom_check::check`.
+
+mod cover;
+mod encode;
+mod link;
+mod passes;
+mod polynomial;
+mod rows;
+mod schema;
+mod signals;
+mod system;
+#[cfg(test)]
+mod tests;
+
+use std::io::BufRead;
+
+use aureole_circom_check::{Certificate, R1cs};
+use aureole_circom_tables::{Layout, Packed, Tables};
+
+pub use link::ModuleError;
+pub use signals::SymError;
+
+use self::link::WitnessModule;
+use self::signals::Signals;
+use self::system::System;
+
+/// The version of the translation from an R1CS to a circuit, which each plugin's summary names.
+///
+/// A user's key depends on every choice of the passes, the rows and the gate. So a better translation must get a new
+/// number, which a user has to ask for, and this one must stay as it is. Tests pin its digests.
+pub const TRANSLATION: u32 = 1;
+
+/// What a plugin is made of.
+#[expect(missing_debug_implementations, reason = "a reader has none")]
+pub struct Sources<'a> {
+    /// The constraints.
+    pub r1cs: &'a R1cs,
+    /// The `.sym` file, which can have gigabytes.
+    pub sym: &'a mut dyn BufRead,
+    /// circom's `.wasm` file.
+    pub witness_module: &'a [u8],
+    /// The plugin's name.
+    pub name: &'a str,
+    /// The plugin's version.
+    pub version: &'a str,
+}
+
+/// A plugin's core module, and the argument that its circuit implies the R1CS.
+#[derive(Debug)]
+pub struct Translated {
+    /// The module, which `aureole_build::Component::from_module` takes.
+    pub module: Vec<u8>,
+    /// The argument.
+    pub certificate: Certificate,
+}
+
+/// The file that is refused, and why.
+#[derive(Debug)]
+pub enum Error {
+    /// The `.sym` file.
+    Sym(SymError),
+    /// The witness module.
+    Module(ModuleError),
+}
+
+/// Translates a circuit. `progress` hears of each stage as it begins.
+///
+/// # Errors
+/// If the `.sym` file or the witness module is damaged, or is from another compilation than the R1CS.
+pub fn translate(sources: Sources<'_>, progress: &dyn Fn(&str)) -> Result<Translated, Error> {
+    let r1cs = sources.r1cs;
+    progress("reading the signals");
+    let signals = Signals::read(sources.sym, r1cs).map_err(Error::Sym)?;
+    let circom = WitnessModule::read(sources.witness_module, r1cs, &signals.inputs);
+    let circom = circom.map_err(Error::Module)?;
+
+    progress("simplifying the constraints");
+    let system = passes::simplify(r1cs);
+    progress("placing the rows");
+    let (layout, certificate) = lay_out(system, r1cs);
+
+    progress("linking");
+    let tables = Tables {
+        name: sources.name.to_owned(),
+        version: sources.version.to_owned(),
+        summary: format!(
+            "A circuit from circom with {} constraints, in translation {TRANSLATION}.",
+            r1cs.constraint_count
+        ),
+        input_schema: schema::of_inputs(&signals.inputs),
+        public_signals: signals.public,
+        inputs: Packed::new(&signals.inputs),
+        layout,
+        names: Packed::new(&signals.names),
+        memory: Packed::new(&circom.memory),
+        dividers: circom.divider_names(),
+    };
+    let module = link::link(&circom, &tables.to_bytes()).map_err(Error::Module)?;
+    Ok(Translated {
+        module,
+        certificate,
+    })
+}
+
+fn lay_out(system: System, r1cs: &R1cs) -> (Layout, Certificate) {
+    let mut coefficients = encode::Coefficients::default();
+    let placed = rows::place(&system, r1cs.public_signals(), &mut coefficients);
+    encode::encode(system, placed, coefficients)
+}

@@ -1,0 +1,221 @@
+//! Reads circom's `.sym` file, which has a line `label,wire,component,name` for each signal.
+//!
+//! The labels count the outputs, the public inputs and the private inputs of the main component first. A signal that
+//! circom has optimised away has the wire -1.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, BufRead, Read as _};
+
+use aureole_circom_check::R1cs;
+use aureole_circom_tables::{Input, Names, PublicSignal};
+use aureole_ir::Limits;
+
+/// A public input's name has at most 63 characters. This leaves room to tell equal names apart.
+const PUBLIC_NAME_MAX: usize = 58;
+
+/// Why a file is refused. Each text continues a sentence that begins with the file's name.
+#[derive(Debug, thiserror::Error)]
+pub enum SymError {
+    /// The disk failed.
+    #[error("cannot be read: {0}")]
+    Read(#[from] io::Error),
+    /// A line, counted from 1.
+    #[error("has no `label,wire,component,main.name` in line {0}: make it with `circom --sym`")]
+    Malformed(u64),
+    /// A line, counted from 1.
+    #[error(
+        "is from another compilation than the R1CS, as line {0} shows: compile once with `--r1cs --wasm --sym`"
+    )]
+    OtherCompilation(u64),
+    /// It ends before the last wire or input.
+    #[error(
+        "is cut short, or from another compilation than the R1CS: compile once with `--r1cs --wasm --sym`"
+    )]
+    Cut,
+}
+
+/// What the plugin needs of the file.
+pub(crate) struct Signals {
+    pub(crate) names: Names,
+    pub(crate) inputs: Vec<Input>,
+    pub(crate) public: Vec<PublicSignal>,
+}
+
+struct Line<'a> {
+    label: u64,
+    wire: Option<usize>,
+    /// Without `main.`.
+    name: &'a str,
+}
+
+/// The inputs so far, and their positions by name.
+#[derive(Default)]
+struct Inputs {
+    list: Vec<Input>,
+    positions: BTreeMap<String, usize>,
+    values: u32,
+}
+
+impl Signals {
+    pub(crate) fn read(mut file: impl BufRead, r1cs: &R1cs) -> Result<Self, SymError> {
+        let last_public = u64::from(r1cs.public_signals());
+        let last_input = last_public + u64::from(r1cs.private_inputs);
+        let mut names = Names::default();
+        let mut inputs = Inputs::default();
+        let mut public: Vec<(String, u32)> = Vec::new();
+        let mut next_wire = 1;
+        let mut number = 0;
+        let mut bytes = Vec::new();
+        while (&mut file)
+            .take(Names::LENGTH_MAX as u64)
+            .read_until(b'\n', &mut bytes)?
+            > 0
+        {
+            number += 1;
+            let line = Line::parse(&bytes).ok_or(SymError::Malformed(number))?;
+            let expected_wire = (r1cs.labels.get(next_wire) == Some(&number)).then_some(next_wire);
+            if line.label != number || line.wire != expected_wire {
+                return Err(SymError::OtherCompilation(number));
+            }
+            if line.wire.is_some() {
+                names.push(line.name);
+                next_wire += 1;
+            }
+            if number <= last_public {
+                let signal = line.name.split(['.', '[']).next().unwrap_or_default();
+                match public.last_mut() {
+                    Some((name, size)) if name == signal => *size += 1,
+                    _ => public.push((signal.to_owned(), 1)),
+                }
+            }
+            if number > r1cs.outputs.into() && number <= last_input {
+                inputs.add(line.name).ok_or(SymError::Malformed(number))?;
+            }
+            bytes.clear();
+        }
+        if next_wire != r1cs.labels.len() || number < last_input {
+            return Err(SymError::Cut);
+        }
+        Ok(Self {
+            names,
+            inputs: inputs.list,
+            public: public_signals(public),
+        })
+    }
+}
+
+impl<'a> Line<'a> {
+    fn parse(bytes: &'a [u8]) -> Option<Self> {
+        let mut fields = str::from_utf8(bytes.trim_ascii_end()).ok()?.split(',');
+        // An editor may have put a byte-order mark first.
+        let label = fields.next()?.trim_start_matches('\u{feff}').parse().ok()?;
+        let wire = match fields.next()? {
+            "-1" => None,
+            wire => Some(wire.parse().ok()?),
+        };
+        let name = fields.nth(1)?.strip_prefix("main.")?;
+        (name.is_ascii() && !name.is_empty()).then_some(Self { label, wire, name })
+    }
+}
+
+impl Inputs {
+    /// Counts the value `steps[1].x` towards `steps` and `steps[1].x`. `None` if the name cannot follow the last one.
+    fn add(&mut self, name: &str) -> Option<()> {
+        let ends = name
+            .match_indices('.')
+            .map(|(dot, _)| dot)
+            .chain([name.len()]);
+        let mut start = 0;
+        for end in ends {
+            let bracket = name[start..end]
+                .find('[')
+                .map_or(end, |bracket| start + bracket);
+            let indices = name[bracket..end].split_terminator(']');
+            let length = |index: &str| index.strip_prefix('[')?.parse::<u32>().ok()?.checked_add(1);
+            let position = *self
+                .positions
+                .entry(name[..bracket].to_owned())
+                .or_insert_with_key(|key| {
+                    self.list.push(Input {
+                        name: key.clone(),
+                        first: self.values,
+                        size: 0,
+                        dimensions: Vec::new(),
+                        is_bus: end < name.len(),
+                    });
+                    self.list.len() - 1
+                });
+            let input = &mut self.list[position];
+            if input.first + input.size != self.values {
+                return None;
+            }
+            input.size += 1;
+            // The last element has the highest indices.
+            input.dimensions = indices.map(length).collect::<Option<_>>()?;
+            start = end;
+        }
+        self.values += 1;
+        Some(())
+    }
+}
+
+/// Gives each signal a name that a public input may have. The last name takes all signals that have no room for one.
+fn public_signals(mut signals: Vec<(String, u32)>) -> Vec<PublicSignal> {
+    let names_max = Limits::default().public_inputs_max as usize;
+    let further = if signals.len() > names_max {
+        signals.split_off(names_max - 1)
+    } else {
+        Vec::new()
+    };
+    let mut taken = BTreeSet::new();
+    let mut public = |wanted: &str, summary, size| {
+        let mut name = snake_case(wanted);
+        let plain_length = name.len();
+        for number in 2.. {
+            if taken.insert(name.clone()) {
+                break;
+            }
+            name = format!("{}_{number}", &name[..plain_length]);
+        }
+        PublicSignal {
+            name,
+            summary,
+            size,
+        }
+    };
+    let own = signals
+        .iter()
+        .map(|(name, size)| public(name, format!("The signal `{name}`."), *size));
+    let mut all = Vec::from_iter(own);
+    if let Some((first, _)) = further.first() {
+        let size = further.iter().map(|(_, size)| size).sum();
+        all.push(public(
+            "further",
+            format!("The signal `{first}` and all after it."),
+            size,
+        ));
+    }
+    all
+}
+
+/// `merkleRoot` becomes `merkle_root`. The names are a part of the circuit's digest, so this must never change.
+fn snake_case(signal: &str) -> String {
+    let mut name = String::new();
+    if !signal.starts_with(|first: char| first.is_ascii_alphabetic()) {
+        name.push('s');
+    }
+    let mut follows_word = false;
+    for character in signal.chars() {
+        if character.is_ascii_uppercase() && follows_word {
+            name.push('_');
+        }
+        follows_word = character.is_ascii_lowercase() || character.is_ascii_digit();
+        name.push(if character.is_ascii_alphanumeric() {
+            character.to_ascii_lowercase()
+        } else {
+            '_'
+        });
+    }
+    name.truncate(PUBLIC_NAME_MAX);
+    name
+}
