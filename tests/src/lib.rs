@@ -12,6 +12,7 @@
 //!   slow, broken or full, and a clock wrong; [`damage`] flips bits in a stopped node's files.
 //! - [`Secret`] is planted, and looked for in every form in which it could have been written down.
 //! - [`Application`] has the npm package that proves in browsers.
+//! - [`circom`] compiles published circuits.
 //! - [`released`] is what earlier versions wrote and promised.
 //! - [`verify_on_chain`] runs a contract that verifies proofs.
 //! - [`linear`] says whether what clients saw of a task could have happened one thing at a time.
@@ -21,6 +22,7 @@
 //! All of it takes the binary and the plugins that `cargo xtask test` builds.
 
 pub mod chaos;
+pub mod circom;
 pub mod cli;
 pub mod cluster;
 pub mod damage;

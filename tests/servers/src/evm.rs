@@ -2,9 +2,8 @@
 //!
 //! Both are npm packages. The first use installs them below `target/`.
 
-use std::fs;
 use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};
@@ -62,7 +61,6 @@ impl Solidity<'_> {
     /// # Errors
     /// If npm cannot install it.
     pub fn packages(solc: &str) -> anyhow::Result<PathBuf> {
-        crate::Need::Node.require()?;
         Ok(installed(solc)?.join("node_modules"))
     }
 
@@ -140,32 +138,7 @@ fn hex(bytes: &[u8]) -> String {
 
 /// The folder with the packages. They are installed if necessary.
 fn installed(solc: &str) -> anyhow::Result<PathBuf> {
-    let target = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target");
-    let folder = target.join("evm").join(solc);
-    fs::create_dir_all(&folder)?;
-    // Tests run in several processes at the same time.
-    let lock = fs::File::create(folder.join("lock"))?;
-    lock.lock()?;
-    let wanted = format!("{PACKAGES} solc@{solc}\n{PROGRAM}");
-    let stamp = folder.join("installed");
-    if fs::read_to_string(&stamp).is_ok_and(|installed| installed == wanted) {
-        return Ok(folder);
-    }
-    fs::write(folder.join("package.json"), "{\"private\": true}\n")?;
-    fs::write(folder.join("evm.mjs"), PROGRAM)?;
-    let npm = Command::new("npm")
-        .args(["install", "--silent", "--no-audit", "--no-fund"])
-        .args(["--save-exact", "--ignore-scripts"])
-        .args(PACKAGES.split(' '))
-        .arg(format!("solc@{solc}"))
-        .current_dir(&folder)
-        .output()
-        .context("could not start npm: install `node` and `npm`")?;
-    let errors = String::from_utf8_lossy(&npm.stderr);
-    ensure!(
-        npm.status.success(),
-        "npm could not install {PACKAGES}: {errors}"
-    );
-    fs::write(stamp, wanted)?;
-    Ok(folder)
+    let compiler = format!("solc@{solc}");
+    let packages = Vec::from_iter(PACKAGES.split(' ').chain([&*compiler]));
+    crate::npm_folder(&format!("evm/{solc}"), &packages, &[("evm.mjs", PROGRAM)])
 }

@@ -1,0 +1,7 @@
+//! A user of circom, from the files that circom writes to proofs. circom and snarkjs are the real programs.
+
+mod corpus;
+mod inputs;
+mod refusals;
+mod user;
+mod way;

@@ -1,0 +1,133 @@
+//! A user's folder and node.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, ensure};
+use aureole_tests::circom::{self, Compiler};
+use aureole_tests::cli::{self, CommandOutput};
+use aureole_tests::{Node, Options};
+use serde_json::Value;
+
+/// The words of Rust and halo2, which mean nothing to a user of circom.
+const FOREIGN_WORDS: [&str; 2] = ["`shape`", "Cargo.toml"];
+
+pub(crate) struct User {
+    folder: tempfile::TempDir,
+    node: Option<Node>,
+}
+
+impl User {
+    pub(crate) fn alone() -> anyhow::Result<Self> {
+        Ok(Self {
+            folder: tempfile::tempdir()?,
+            node: None,
+        })
+    }
+
+    /// With a node that needs no ceremony's file.
+    pub(crate) fn with_node() -> anyhow::Result<Self> {
+        let node = Node::start_with(Options {
+            unsafe_setup: true,
+            ..Options::default()
+        })?;
+        Ok(Self {
+            node: Some(node),
+            ..Self::alone()?
+        })
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        self.folder.path()
+    }
+
+    pub(crate) fn write(&self, file: &str, content: impl AsRef<[u8]>) -> anyhow::Result<PathBuf> {
+        let path = self.path().join(file);
+        fs::write(&path, content)?;
+        Ok(path)
+    }
+
+    pub(crate) fn read(&self, file: &str) -> anyhow::Result<String> {
+        fs::read_to_string(self.path().join(file)).with_context(|| format!("could not read {file}"))
+    }
+
+    /// Runs `aureole` with the words of a line.
+    pub(crate) fn run(&self, line: &str) -> anyhow::Result<CommandOutput> {
+        cli::aureole(
+            self.node.as_ref().map(Node::url),
+            self.path(),
+            line.split(' '),
+        )
+    }
+
+    pub(crate) fn json(&self, line: &str) -> anyhow::Result<Value> {
+        self.run(&format!("{line} --output json"))?.json()
+    }
+
+    /// What a command says that must fail.
+    pub(crate) fn refusal(&self, line: &str) -> anyhow::Result<String> {
+        let output = self.run(line)?;
+        let said = output.stdout + &output.stderr;
+        ensure!(
+            output.code == Some(1),
+            "`{line}` ended with {:?}: {said}",
+            output.code
+        );
+        ensure!(
+            !FOREIGN_WORDS.iter().any(|words| said.contains(words)),
+            "{said}"
+        );
+        Ok(said)
+    }
+
+    /// Compiles `NAME.circom` with these templates and the main component `Main()`.
+    pub(crate) fn compile(
+        &self,
+        name: &str,
+        templates: &str,
+        options: &[&str],
+    ) -> anyhow::Result<PathBuf> {
+        let text = format!("pragma circom 2.1.5; {templates}\ncomponent main = Main();");
+        Compiler::USUAL.compile(&self.write(&format!("{name}.circom"), text)?, options)
+    }
+
+    /// Builds a circuit of the corpus into `NAME.wasm`, beside its input `NAME.json`. Returns its `.r1cs` file.
+    pub(crate) fn build(&self, name: &str, compiler: Compiler) -> anyhow::Result<PathBuf> {
+        let r1cs = compiler.corpus(name)?;
+        fs::copy(
+            circom::input(name),
+            self.path().join(format!("{name}.json")),
+        )?;
+        cli::aureole(
+            None,
+            self.path(),
+            ["plugin".as_ref(), "build".as_ref(), r1cs.as_os_str()],
+        )?
+        .text()?;
+        Ok(r1cs)
+    }
+
+    /// Proves `NAME.json` on the node into the folder `NAME`, and compares the public signals with those of circom's
+    /// own script.
+    pub(crate) fn prove_as_circom_does(&self, name: &str, r1cs: &Path) -> anyhow::Result<()> {
+        self.run(&format!("prove {name} --input {name}.json -o {name}"))?
+            .text()?;
+        self.run(&format!("verify {name} --on-node"))?.text()?;
+        let witness = self.path().join("witness.wtns");
+        circom::write_witness(r1cs, &self.path().join(format!("{name}.json")), &witness)?;
+        // snarkjs writes `public.json` with this call.
+        let script = "const [r1cs, wtns] = process.argv.slice(1), snarkjs = require('snarkjs');
+            Promise.all([snarkjs.wtns.exportJson(wtns), import('r1csfile').then((file) => file.readR1cs(r1cs, false))])
+                .then(([wires, { nOutputs, nPubInputs }]) => {
+                    const signals = wires.slice(1, 1 + nOutputs + nPubInputs).map(String);
+                    process.stdout.write(JSON.stringify(signals, null, 1), () => process.exit());
+                });";
+        let expected =
+            circom::succeed(circom::node()?.args(["-e", script]).arg(r1cs).arg(witness))?;
+        ensure!(
+            self.read(&format!("{name}/public.json"))? == expected,
+            "{name} has other public signals"
+        );
+        Ok(())
+    }
+}
