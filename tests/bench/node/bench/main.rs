@@ -5,6 +5,7 @@
 //! `ratio` is the main figure; what comes before is for people.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
+mod circom;
 mod cold_start;
 mod figures;
 mod keys;
@@ -49,6 +50,7 @@ async fn main() -> anyhow::Result<()> {
     let rest: Vec<String> = arguments.collect();
     let quick = rest.first().is_some_and(|argument| argument == "quick");
     let line = match name.as_str() {
+        "circom" => circom::run(count, &rest)?,
         "cold-start" => cold_start::run(count).await?,
         "keys" => keys::run(count).await?,
         "memory" => memory::run(count, quick).await?,

@@ -3,7 +3,7 @@
 
 mod targets;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use clap::Subcommand;
@@ -68,6 +68,18 @@ pub(super) enum Table {
         #[arg(long, default_value_t = 5)]
         rounds: u32,
     },
+    /// Time, memory and gas of circuits from circom, compared with rapidsnark and snarkjs; needs 16 GiB
+    Circom {
+        /// The program of rapidsnark, built as docs/bench-methods.md says
+        #[arg(long, value_name = "FILE")]
+        rapidsnark: PathBuf,
+        /// Turns of each side
+        #[arg(long, default_value_t = 2)]
+        rounds: u32,
+        /// Measure only these circuits of tests/circom, and write no page
+        #[arg(value_parser = ["semaphore", "eddsa", "sha256", "rsa", "email"])]
+        circuits: Vec<String>,
+    },
     /// Time and memory of large circuits through a node, compared with upstream halo2; needs 16 GiB
     Large {
         /// Measure only these rows of tests/bench/large/README.md, and write no page
@@ -76,7 +88,8 @@ pub(super) enum Table {
 }
 
 impl Table {
-    /// `midnight` comes before `browser`, which uses its keys. `release` is left out, because it needs another program.
+    /// `midnight` comes before `browser`, which uses its keys. `release` and `circom` are left out, because each
+    /// needs another program.
     pub(super) fn all() -> [Self; 13] {
         let midnight = Self::Midnight {
             rounds: MIDNIGHT_ROUNDS,
@@ -109,7 +122,9 @@ impl Table {
             Self::Bugs.run(workspace, setup)?;
         }
         let (table, line) = super::printed(&mut self.program(workspace, setup)?)?;
-        if let Self::Midnight { circuits: only, .. } | Self::Large { rows: only } = self
+        if let Self::Midnight { circuits: only, .. }
+        | Self::Circom { circuits: only, .. }
+        | Self::Large { rows: only } = self
             && !only.is_empty()
         {
             return Ok(());
@@ -136,6 +151,7 @@ impl Table {
             Self::Bugs => ("bugs", "docs/audit.md", targets::BUGS),
             Self::Mutants { .. } => ("mutants", "docs/audit.md", targets::MUTANTS),
             Self::Release { .. } => ("release", page::TARGETS, targets::RELEASE),
+            Self::Circom { .. } => ("circom", "docs/circom.md", targets::CIRCOM),
             Self::Large { .. } => ("large", provers::PAGE, &[]),
         }
     }
@@ -198,6 +214,20 @@ impl Table {
                     &[],
                 )
             }
+            Self::Circom {
+                rapidsnark,
+                rounds,
+                circuits,
+            } => {
+                super::build(workspace)?;
+                let mut bench = command(
+                    "target/release/bench",
+                    &["circom", &rounds.to_string()],
+                    &[],
+                );
+                bench.arg(std::path::absolute(rapidsnark)?).args(circuits);
+                bench
+            }
             Self::Large { rows } => large(rows)?,
         })
     }
@@ -212,9 +242,14 @@ mod tests {
     -> anyhow::Result<()> {
         let workspace = crate::workspace()?;
         let read = |path: &str| std::fs::read_to_string(workspace.join(path));
+        let circom = Table::Circom {
+            rapidsnark: PathBuf::new(),
+            rounds: 1,
+            circuits: Vec::new(),
+        };
         let tables = Table::all()
             .into_iter()
-            .chain([Table::Release { rounds: 1 }]);
+            .chain([Table::Release { rounds: 1 }, circom]);
         for (name, path, promises) in tables.map(|table| table.place()) {
             let written = page::with_block(&read(path)?, name, "");
             assert!(written.is_some(), "{name} in {path}");

@@ -425,3 +425,55 @@ pub(super) const RELEASE: &[Promise] = &[
         Target::AtLeast(0.98),
     ),
 ];
+
+pub(super) const CIRCOM: &[Promise] = &[
+    promise(
+        "circom",
+        "/semaphore",
+        "a warm proof of Semaphore / rapidsnark, with IFMA",
+        Way::Turns,
+        Target::AtMost(0.3),
+    ),
+    promise(
+        "circom",
+        "/mean",
+        "the same for five circuits; geometric mean",
+        Way::Turns,
+        Target::AtMost(0.55),
+    ),
+    promise(
+        "circom",
+        "/mean_without_avx512",
+        "that mean without AVX-512",
+        Way::Turns,
+        Target::AtMost(0.8),
+    ),
+    promise(
+        "circom",
+        "/whole_task",
+        "a task with its witness / snarkjs's `groth16 fullprove`; highest of five",
+        Way::After,
+        Target::AtMost(0.25),
+    ),
+    promise(
+        "circom",
+        "/gas",
+        "gas for a proof of Semaphore",
+        Way::Alone,
+        Target::AtMost(420_000.0),
+    ),
+    promise(
+        "circom",
+        "/build_seconds",
+        "processor seconds to build a million constraints",
+        Way::Alone,
+        Target::AtMost(25.0),
+    ),
+    promise(
+        "circom",
+        "/build_mib",
+        "MiB for that build",
+        Way::Alone,
+        Target::AtMost(2048.0),
+    ),
+];
