@@ -22,7 +22,7 @@ mod trials;
 
 pub(crate) use self::driver::drive;
 pub(crate) use self::evidence::CallerKind;
-pub(crate) use self::limits::{ROOM_TO_LEAD_BYTES, SLOW_STORE};
+pub(crate) use self::limits::{ROOM_TO_LEAD_BYTES, ROOM_TO_LEAD_INODES, SLOW_STORE};
 pub use self::reason::{HandOverReason, HealthFault, LeaderVerdict, Obstacle, Trouble};
 pub(crate) use self::report::Report;
 pub use self::report::TimedPart;

@@ -82,6 +82,9 @@ pub(super) const REFUSAL_ROUNDS: u32 = 10;
 /// one with less would be the next to fill up.
 pub(crate) const ROOM_TO_LEAD_BYTES: u64 = 64 << 20;
 
+/// The same for inodes: the files of some hundred tasks, by which members may differ for a moment.
+pub(crate) const ROOM_TO_LEAD_INODES: u64 = 1024;
+
 /// The rounds before the second try of a transfer that failed. Each try holds up the proposals, so the wait doubles.
 pub(super) const RETRY_ROUNDS: u32 = 5;
 

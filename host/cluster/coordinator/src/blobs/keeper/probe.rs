@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 
 use super::Shared;
 use crate::blobs::limits::{PROBE_EVERY, QUIET_PROBE_EVERY};
-use crate::leadership::{ROOM_TO_LEAD_BYTES, SLOW_STORE};
+use crate::leadership::{ROOM_TO_LEAD_BYTES, ROOM_TO_LEAD_INODES, SLOW_STORE};
 use crate::{Coordinator, TimedPart};
 
 /// The part of a member's storage that fails. Its text names no path or address: clients see it.
@@ -77,7 +77,11 @@ async fn probe(
 ) -> Result<(), (StorageFault, Box<dyn Error + Send + Sync>)> {
     // The check below reports a disk whose space cannot be read.
     if let Ok(space) = shared.replicated.local().space().await {
-        let is_nearly_full = !space.admits(ROOM_TO_LEAD_BYTES);
+        let spare_inodes = space
+            .inodes
+            .map(|inodes| inodes.free.saturating_sub(inodes.reserve));
+        let is_nearly_full = !space.admits(ROOM_TO_LEAD_BYTES)
+            || spare_inodes.is_some_and(|spare| spare < ROOM_TO_LEAD_INODES);
         shared.coordinator.health().set_nearly_full(is_nearly_full);
     }
     let depot = shared.replicated.local().check().await;
