@@ -12,13 +12,34 @@ use crate::user::User;
 
 /// If one of these changes, users' keys have changed. Undo the change, and make it a part of a new translation.
 const CIRCUIT_DIGESTS: [(&str, &str); 7] = [
-    ("hashes", "x"),
-    ("wide", "x"),
-    ("semaphore", "x"),
-    ("eddsa", "x"),
-    ("sha256", "x"),
-    ("rsa", "x"),
-    ("email", "x"),
+    (
+        "hashes",
+        "1187681a74f23314c19a14df6f88060aa9a9cff968bd2a61c00b7cec13b8648d",
+    ),
+    (
+        "wide",
+        "72577a7717c9d2098bed42e6f48ed5ac61dc4fee54d2cd6e730bba43b1e53dfd",
+    ),
+    (
+        "semaphore",
+        "0b686c0c6bc3acd8cc301f9a3df0f2594b96da2e0bf46b4b06edb142ae54a943",
+    ),
+    (
+        "eddsa",
+        "0f036ce4b66a0e9d25ffe8c46837fd9a7a34dbd3186c200be2d6932f3ef6cc1c",
+    ),
+    (
+        "sha256",
+        "2672ceb11a5790c86a7d5018789149f72ad73e000f9d7a9990de9c041ed90ce3",
+    ),
+    (
+        "rsa",
+        "e77986ffd0dfab7ec974f00673d582334a7e6bbf0952beada7ffe7a0acd9f86c",
+    ),
+    (
+        "email",
+        "6186e94a39cdeab728fdd2ce8b4c44e6e98d86963a869a8b99fc4bae61c0cccf",
+    ),
 ];
 
 /// Builds, uploads and proves a circuit.
@@ -37,7 +58,10 @@ fn each_published_circuit_proves_and_keeps_its_digest() -> anyhow::Result<()> {
         let circuit = proved(name, Compiler::USUAL)?.json(&format!("circuit show {name}"))?;
         digests.push((
             name,
-            circuit["digest"].as_str().unwrap_or_default().to_owned(),
+            circuit["circuit_digest"]
+                .as_str()
+                .unwrap_or_default()
+                .to_owned(),
         ));
     }
     assert_eq!(
