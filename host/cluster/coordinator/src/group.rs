@@ -117,7 +117,7 @@ impl Group {
     }
 
     fn has_lapsed(&self, metrics: &Metrics) -> bool {
-        has_lapsed(metrics, *self.is_stalled.borrow())
+        has_lapsed(metrics, *self.is_stalled.borrow(), *self.awaited.borrow())
     }
 
     /// Refuses a proposal that could not be committed, because this member has stopped or leads
@@ -168,10 +168,16 @@ pub(crate) fn leads(metrics: &Metrics, network: &Network) -> bool {
         && !has_lost_quorum(metrics, network)
 }
 
-/// Returns whether this leader's Raft has sent no heartbeats for so long that the others have elected another.
-fn has_lapsed(metrics: &Metrics, is_stalled: bool) -> bool {
+/// Returns whether Raft still calls this member the leader, although the others have elected another or are about to.
+///
+/// Either Raft has sent no heartbeats for too long, or this member has announced a successor. On a slow disk, Raft
+/// shows that only several syncs later, and the workers would stay here meanwhile.
+fn has_lapsed(metrics: &Metrics, is_stalled: bool, awaited: Option<AwaitedSuccessor>) -> bool {
+    let has_handed_over = awaited.is_some_and(|successor| successor.term() > metrics.current_term);
     let mut voters = metrics.membership_config.membership().voter_ids();
-    is_stalled && metrics.state == ServerState::Leader && voters.nth(1).is_some()
+    (is_stalled || has_handed_over)
+        && metrics.state == ServerState::Leader
+        && voters.nth(1).is_some()
 }
 
 /// Returns whether no majority has answered this leader for so long that the others may have

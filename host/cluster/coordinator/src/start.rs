@@ -145,13 +145,20 @@ fn joined(
         };
         let raft = raft.map_err(|error| failed(&error))?;
         let misses_leader = watch::Sender::new(false);
+        let awaited = watch::Sender::new(None);
         let (stalled, is_stalled) = watch::channel(false);
         let group = Arc::new(Group {
             identity,
             address: config.address.clone(),
             settings: config.settings.clone(),
             tls: config.tls.clone(),
-            leader: watch_leader(&raft, misses_leader.subscribe(), stalled, network.clone()),
+            leader: watch_leader(
+                &raft,
+                misses_leader.subscribe(),
+                awaited.subscribe(),
+                stalled,
+                network.clone(),
+            ),
             timeouts,
             raft,
             facts: Arc::clone(&facts),
@@ -162,7 +169,7 @@ fn joined(
             process,
             heard: watch::Sender::new(None),
             misses_leader,
-            awaited: watch::Sender::new(None),
+            awaited,
             is_stalled,
             fitness: Arc::new(MemberHealth::new(
                 Arc::clone(&config.disk_hangs),

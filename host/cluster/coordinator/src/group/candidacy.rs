@@ -56,6 +56,13 @@ pub(crate) struct AwaitedSuccessor {
     since: Instant,
 }
 
+impl AwaitedSuccessor {
+    /// The term in which it stands.
+    pub(super) const fn term(self) -> u64 {
+        self.vote.leader_id.term
+    }
+}
+
 /// What the others say when this member asks whether it may stand.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PreVote {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use openraft::ServerState;
 use tokio::sync::watch;
 
-use super::{has_lapsed, has_lost_quorum};
+use super::{AwaitedSuccessor, has_lapsed, has_lost_quorum};
 use crate::network::Network;
 use crate::raft::{Metrics, Raft};
 
@@ -78,6 +78,7 @@ pub struct CoordinatorStopped;
 pub(crate) fn watch_leader(
     raft: &Raft,
     mut misses: watch::Receiver<bool>,
+    mut awaited: watch::Receiver<Option<AwaitedSuccessor>>,
     stalled: watch::Sender<bool>,
     network: Network,
 ) -> LeaderWatch {
@@ -96,6 +97,7 @@ pub(crate) fn watch_leader(
                     changed
                 }
                 changed = misses.changed() => changed,
+                changed = awaited.changed() => changed,
                 () = tokio::time::sleep(timeouts.heartbeat) => {
                     silence += timeouts.heartbeat;
                     Ok(())
@@ -108,11 +110,13 @@ pub(crate) fn watch_leader(
                 silence = Duration::ZERO;
             }
             let misses = *misses.borrow_and_update();
+            let awaited = *awaited.borrow_and_update();
             let is_stalled = silence >= timeouts.member_silence();
             stalled.send_replace(is_stalled);
             let now = {
                 let metrics = metrics.borrow_and_update();
-                leader_of(&metrics, misses, &network).filter(|_| !has_lapsed(&metrics, is_stalled))
+                leader_of(&metrics, misses, &network)
+                    .filter(|_| !has_lapsed(&metrics, is_stalled, awaited))
             };
             leader.send_if_modified(|stands| {
                 let differs = *stands != now;
