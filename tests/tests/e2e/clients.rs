@@ -1,5 +1,6 @@
 //! The clients in other languages, and what the one in Rust does at length, against a real node.
 
+use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -20,13 +21,16 @@ mod example;
 const CONFIG: &str =
     "[webhooks]\nenabled = true\nallow = [\"127.0.0.0/8\"]\nallow_http = true\nports = [9]\n";
 
-/// Runs a tool in a folder of `host/client`, with a node's address and key in its environment.
+const CHECKOUT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+
+/// Runs a tool with a node's address and key in its environment. A relative folder is below `host/client`.
 async fn run(tool: Need, folder: &str, arguments: &[&str], url: &str) -> anyhow::Result<()> {
-    let clients = Path::new(env!("CARGO_MANIFEST_DIR")).join("../host/client");
+    let clients = Path::new(CHECKOUT).join("host/client");
     let mut command = Command::new(tool.require()?);
     command
         .current_dir(clients.join(folder))
         .args(arguments)
+        .env("CHECKOUT", CHECKOUT)
         .env("AUREOLE_URL", url)
         .env("AUREOLE_KEY", KEY)
         .env_remove("AUREOLE_KEY_FILE")
@@ -54,7 +58,7 @@ async fn tested(tool: Need, folder: &str, script: &str, suite: &[&str]) -> anyho
     let component = component.to_string_lossy();
     let url = crate::below_path::proxied(&node).await?;
     run(tool, folder, &[script, &url, &component], &url).await?;
-    let node = node.having(&["preimage", "range"]).await?;
+    let node = node.having(&["preimage", "range", "member"]).await?;
     run(tool, folder, suite, node.url()).await
 }
 
@@ -74,6 +78,43 @@ async fn the_typescript_client_does_all_it_says_against_a_node() -> anyhow::Resu
         "tests/values.test.mjs",
     ];
     tested(Need::Node, "typescript", "test.mjs", &suite).await
+}
+
+#[tokio::test]
+async fn the_installed_typescript_client_hashes_as_the_circuits_do_and_works_under_jest()
+-> anyhow::Result<()> {
+    Need::Node.require()?;
+    let work = tempfile::tempdir()?;
+    let app = work.path().join("app");
+    fs::create_dir(&app)?;
+    fs::write(app.join("package.json"), "{}")?;
+    // The installation writes into the package's folder, which other tests read.
+    let package = Path::new(CHECKOUT).join("host/client/typescript");
+    let mut copy = Command::new("cp");
+    ensure!(
+        copy.arg("-R")
+            .arg(&package)
+            .arg(work.path())
+            .status()?
+            .success()
+    );
+    let installed = Command::new("npm")
+        .args(["install", "--no-audit", "--no-fund", "--install-links"])
+        .args(["../typescript", "jest@30"])
+        .current_dir(&app)
+        .output()?;
+    let errors = String::from_utf8_lossy(&installed.stderr);
+    ensure!(installed.status.success(), "{errors}");
+    fs::copy(
+        package.join("tests/hashes.test.mjs"),
+        app.join("hashes.mjs"),
+    )?;
+    fs::copy(package.join("tests/jest.cjs"), app.join("client.test.js"))?;
+
+    let node = Node::with_plugins(&["merkle", "member", "liabilities"]).await?;
+    let app = app.to_string_lossy();
+    run(Need::Node, &app, &["hashes.mjs"], node.url()).await?;
+    run(Need::Node, &app, &["node_modules/.bin/jest"], node.url()).await
 }
 
 #[tokio::test]

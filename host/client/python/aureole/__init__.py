@@ -5,6 +5,7 @@
     proof = node.proof(task)
 
 `AsyncAureole` has the same methods for asyncio. `aureole.types` has the types of responses and requests.
+`aureole.hashes` has the hashes and Merkle trees of circuits.
 The package needs only the standard library of Python 3.9 or later.
 """
 
