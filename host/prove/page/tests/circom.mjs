@@ -11,9 +11,9 @@ const browser = await chromium();
 after(() => browser.close());
 
 test("a page makes a proof that the program accepts under its own key", async () => {
-  const files = ["--params", "params.json", "--input", "semaphore.json", "-o", "native"];
+  const files = ["--params", "params.json", "--input", "semaphore.json", "--file", "native.json"];
   aureole("prove", "--local", "semaphore.wasm", ...files);
-  const native = JSON.parse(readFileSync("native/proof.json", "utf8"));
+  const native = JSON.parse(readFileSync("native.json", "utf8"));
 
   const page = await browser.newPage();
   await page.goto(`${site.url}/index.html`);

@@ -74,7 +74,7 @@ pub(super) async fn run(context: &Context, options: &Contract) -> anyhow::Result
     if let Some(folder) = &options.foundry {
         foundry::check_folder(folder)?;
     }
-    let mut made = match options.source.path.exists() && !options.on_node {
+    let mut made = match options.source.is_local() && !options.on_node {
         true => local(context, options).await?,
         false => of_node(context, options).await?,
     };

@@ -56,6 +56,15 @@ impl Source {
         }
     }
 
+    /// Whether the path is a file or a crate. A proof's folder often has the name of the node's plugin.
+    pub(crate) fn is_local(&self) -> bool {
+        let is_bare_name = self.path.file_name() == Some(self.path.as_os_str());
+        match self.folder() {
+            Some(folder) => !is_bare_name || folder.join("Cargo.toml").exists(),
+            None => self.path.exists(),
+        }
+    }
+
     /// The crate's folder, unless this is a file.
     pub(crate) fn folder(&self) -> Option<&Path> {
         self.path.is_dir().then_some(&*self.path)
