@@ -8,7 +8,7 @@ use std::{env, fs, io};
 
 /// What a plugin needs of the repository. The file by which an SDK is known comes last: one whose
 /// writing was cut short is none, and is written again.
-const PARTS: [&str; 15] = [
+const PARTS: [&str; 17] = [
     "Cargo.toml",
     "Cargo.lock",
     "rust-toolchain.toml",
@@ -20,6 +20,8 @@ const PARTS: [&str; 15] = [
     "plugins/axiom/src",
     "plugins/poseidon/Cargo.toml",
     "plugins/poseidon/src",
+    "plugins/gadgets/Cargo.toml",
+    "plugins/gadgets/src",
     "plugins/audit/Cargo.toml",
     "plugins/audit/src",
     "plugins/sdk/src",

@@ -13,14 +13,13 @@
 
 use std::fmt;
 
+use aureole_gadgets::Poseidon;
 use aureole_sdk::lean_imt::{Path, PathConfig};
 use halo2_proofs::{
     circuit::{Layouter, SimpleFloorPlanner, Value},
     plonk::{Advice, Circuit, Column, ConstraintSystem, Constraints, Error, Instance, Selector},
     poly::Rotation,
 };
-
-use crate::hash::Poseidon;
 
 /// Rows of the instance column. Root, last index and nullifier come before them.
 const SCOPE_ROW: usize = 3;

@@ -2,11 +2,12 @@
 
 use std::fmt;
 
+use aureole_gadgets::Poseidon;
 use aureole_sdk::{CircuitField, ELEMENT_PATTERN, lean_imt::Tree};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{hash::Poseidon, limits::DEPTH_MAX};
+use crate::limits::DEPTH_MAX;
 
 /// The LeanIMT over the members' commitments.
 #[derive(Clone, Debug)]

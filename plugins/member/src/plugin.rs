@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use aureole_gadgets::Poseidon;
 use aureole_sdk::{ELEMENT_PATTERN, Plugin, Problem, PublicInput, Reading, field_element, ir};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -9,7 +10,6 @@ use serde::{Deserialize, Serialize};
 use crate::{
     circuit::{MemberCircuit, Opening},
     group::{MemberPath, commitment, nullifier},
-    hash::Poseidon,
     limits::{DEPTH_DEFAULT, DEPTH_MAX},
 };
 

@@ -15,12 +15,13 @@ use crate::patched;
 pub(crate) const CRATES_IO: &str = "registry+https://github.com/rust-lang/crates.io-index";
 
 /// The SDK's crates. Their halo2 says nothing about the author's.
-pub(crate) const SDK: [&str; 6] = [
+pub(crate) const SDK: [&str; 7] = [
     "aureole-ir",
     "aureole-bn254",
     "aureole-sdk",
     "aureole-axiom",
     "aureole-poseidon",
+    "aureole-gadgets",
     "aureole-audit",
 ];
 

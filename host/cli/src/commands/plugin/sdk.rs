@@ -13,7 +13,7 @@ use super::new::put;
 const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sdk.rs"));
 
 /// What of a checkout is linked to. The SDK of an earlier release reads `wit`.
-const LINKED: [&str; 9] = [
+const LINKED: [&str; 10] = [
     "Cargo.lock",
     "rust-toolchain.toml",
     "wit",
@@ -21,6 +21,7 @@ const LINKED: [&str; 9] = [
     "plugins/bn254",
     "plugins/axiom",
     "plugins/poseidon",
+    "plugins/gadgets",
     "plugins/audit",
     "plugins/sdk",
 ];

@@ -228,6 +228,7 @@ mod tests {
             "sdk",
             "axiom",
             "poseidon",
+            "gadgets",
             "audit",
             "halo2",
             "halo2-03",

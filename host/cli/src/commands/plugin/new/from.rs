@@ -46,6 +46,7 @@ macro_rules! sources {
 
 /// What the first-party plugins need beyond the template's dependencies.
 const DEPENDENCIES: &str = r#"[dependencies]
+aureole-gadgets = { path = ".aureole-sdk/plugins/gadgets" }
 aureole-poseidon = { path = ".aureole-sdk/plugins/poseidon" }
 ff = "0.14"
 halo2_gadgets = { version = "0.6", default-features = false }
@@ -102,7 +103,7 @@ impl Original {
             Self::Range => sources!("range": "src/lib.rs", "src/circuit.rs", "src/limits.rs",
                 "src/plugin.rs", "src/example.json", "tests/circuit.rs"),
             Self::Member => sources!("member": "src/lib.rs", "src/circuit.rs", "src/group.rs",
-                "src/hash.rs", "src/limits.rs", "src/plugin.rs", "src/example.json",
+                "src/limits.rs", "src/plugin.rs", "src/example.json",
                 "src/example-evm.json", "tests/circuit.rs"),
         };
         let mut files = Vec::new();

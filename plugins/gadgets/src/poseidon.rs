@@ -1,4 +1,4 @@
-//! The hash of two elements in each field, outside a circuit and inside.
+//! The Poseidon hash of each field, outside a circuit and inside.
 
 use std::fmt;
 
@@ -10,39 +10,43 @@ use halo2_gadgets::poseidon::{
     primitives::{self, ConstantLength, P128Pow5T3},
 };
 use halo2_proofs::{
-    circuit::{AssignedCell, Layouter},
+    circuit::Layouter,
     plonk::{Advice, Column, ConstraintSystem, Error},
 };
 
-type Cell<F> = AssignedCell<F, F>;
+use crate::Cell;
 
 /// A field with its Poseidon: that of Zcash's Orchard over [`Fp`], and that of circomlib over [`Fr`].
+///
+/// Over [`Fp`] a message has one or more elements, and its length is a part of the hash. Over [`Fr`] it has two, so
+/// nest hashes for more. Any other length fails to compile.
 pub trait Poseidon: CircuitField {
     /// The chip's columns and gates.
     type Chip: Clone + fmt::Debug;
 
     /// The hash outside a circuit.
-    fn poseidon(pair: [Self; 2]) -> Self;
+    fn poseidon<const N: usize>(message: [Self; N]) -> Self;
 
     /// Adds the chip to a circuit, with a column for constants.
     fn chip(meta: &mut ConstraintSystem<Self>, columns: [Column<Advice>; 4]) -> Self::Chip;
 
-    /// The hash of two cells, which it copies.
+    /// The hash of some cells, which it copies.
     ///
     /// # Errors
     /// When the circuit has too few rows.
-    fn hash_cells(
+    fn hash_cells<const N: usize>(
         chip: &Self::Chip,
         layouter: &mut impl Layouter<Self>,
-        pair: [&Cell<Self>; 2],
+        message: [&Cell<Self>; N],
     ) -> Result<Cell<Self>, Error>;
 }
 
 impl Poseidon for Fp {
     type Chip = Pow5Config<Self, 3, 2>;
 
-    fn poseidon(pair: [Self; 2]) -> Self {
-        primitives::Hash::<_, P128Pow5T3, ConstantLength<2>, 3, 2>::init().hash(pair)
+    fn poseidon<const N: usize>(message: [Self; N]) -> Self {
+        const { assert!(N > 0, "Poseidon needs at least one element") };
+        primitives::Hash::<_, P128Pow5T3, ConstantLength<N>, 3, 2>::init().hash(message)
     }
 
     fn chip(meta: &mut ConstraintSystem<Self>, columns: [Column<Advice>; 4]) -> Self::Chip {
@@ -55,24 +59,25 @@ impl Poseidon for Fp {
         Pow5Chip::configure::<P128Pow5T3>(meta, state, partial_sbox, rc_a, rc_b)
     }
 
-    fn hash_cells(
+    fn hash_cells<const N: usize>(
         chip: &Self::Chip,
         layouter: &mut impl Layouter<Self>,
-        pair: [&Cell<Self>; 2],
+        message: [&Cell<Self>; N],
     ) -> Result<Cell<Self>, Error> {
-        let hash = Hash::<_, _, P128Pow5T3, ConstantLength<2>, 3, 2>::init(
+        const { assert!(N > 0, "Poseidon needs at least one element") };
+        let hash = Hash::<_, _, P128Pow5T3, ConstantLength<N>, 3, 2>::init(
             Pow5Chip::construct(chip.clone()),
             layouter.namespace(|| "hash"),
         )?;
-        hash.hash(layouter.namespace(|| "hash"), pair.map(Clone::clone))
+        hash.hash(layouter.namespace(|| "hash"), message.map(Clone::clone))
     }
 }
 
 impl Poseidon for Fr {
     type Chip = PoseidonConfig;
 
-    fn poseidon(pair: [Self; 2]) -> Self {
-        bn254::poseidon(pair)
+    fn poseidon<const N: usize>(message: [Self; N]) -> Self {
+        bn254::poseidon(pair(message))
     }
 
     fn chip(meta: &mut ConstraintSystem<Self>, columns: [Column<Advice>; 4]) -> Self::Chip {
@@ -82,11 +87,21 @@ impl Poseidon for Fr {
         PoseidonConfig::new(meta, state)
     }
 
-    fn hash_cells(
+    fn hash_cells<const N: usize>(
         chip: &Self::Chip,
         layouter: &mut impl Layouter<Self>,
-        pair: [&Cell<Self>; 2],
+        message: [&Cell<Self>; N],
     ) -> Result<Cell<Self>, Error> {
-        chip.hash(layouter, pair)
+        chip.hash(layouter, pair(message))
     }
+}
+
+fn pair<T: Copy, const N: usize>(message: [T; N]) -> [T; 2] {
+    const {
+        assert!(
+            N == 2,
+            "over BN254, Poseidon takes two elements: nest hashes"
+        )
+    };
+    [message[0], message[1]]
 }
