@@ -453,12 +453,18 @@ pub(crate) struct Verify {
     #[arg(required = true, value_name = "BUNDLE")]
     pub(crate) bundles: Vec<PathBuf>,
     /// Accept only this verifying key: its digest of 64 hex digits, or a file of `aureole verifying-key export`. A
-    /// small proof file needs the file
+    /// small proof file needs the file. For several keys, repeat the option or put commas between the digests
     #[arg(long, visible_alias = "verifying-key", value_name = "DIGEST|FILE")]
-    pub(crate) key: Option<String>,
+    pub(crate) key: Vec<String>,
+    /// Accept only the keys that your tenant has published under this name on the node, unless they are revoked
+    #[arg(long, value_name = "NAME", conflicts_with = "key")]
+    pub(crate) key_name: Option<String>,
     /// Accept only this value of a public input, such as lo=18; may be given several times
     #[arg(long, value_name = "NAME=VALUE", conflicts_with = "on_node")]
     pub(crate) expect: Vec<aureole_verify::Expectation>,
+    /// Accept only one of these values of a public input, such as 'root=0x12|0x34'; may be given for several names
+    #[arg(long, value_name = "NAME=VALUE|VALUE", conflicts_with = "on_node")]
+    pub(crate) one_of: Vec<aureole_verify::OneOf>,
     /// Accept only a proof of this list or vote: a custodian's published.json, a ballot.json, or a group's folder
     #[arg(long, value_name = "PATH", conflicts_with = "on_node")]
     pub(crate) published: Option<PathBuf>,

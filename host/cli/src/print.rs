@@ -56,6 +56,15 @@ pub(crate) fn result<T: Serialize>(
     Ok(())
 }
 
+/// A document of the API, with the digest of its circuit's verifying key if the command knows that.
+#[derive(Serialize)]
+pub(crate) struct WithKey<T> {
+    #[serde(flatten)]
+    pub(crate) document: T,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) key_digest: Option<String>,
+}
+
 /// Prints a line of a command's result. If the reader has closed the output, the command ends here.
 pub(crate) fn line(text: impl Display) {
     let Err(error) = out(text) else {

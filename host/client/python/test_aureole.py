@@ -176,6 +176,16 @@ class Proving(unittest.TestCase):
         self.assertEqual(verdict.public_inputs, task.public_inputs)
         self.assertTrue(self.node.verify_file(json.loads(file), key=verdict.key_digest))
         self.assertFalse(self.node.verify_file(file.decode(), key=verdict.key_digest, public_inputs={"root": 1}))
+        keys, root = {"0" * 64, verdict.key_digest}, verdict.public_inputs["root"]
+        listed = self.node.verify_file(file, keys=keys, one_of={"root": [1, root]})
+        self.assertEqual((listed.valid, listed.key_digest), (True, verdict.key_digest))
+        self.assertFalse(self.node.verify_file(file, keys=keys, one_of={"root": {1, 2}}))
+        with self.assertRaisesRegex(aureole.AureoleError, "`keys` is empty"):
+            self.node.verify_file(file, keys=[])
+        with self.assertRaisesRegex(aureole.AureoleError, "no key is published"):
+            self.node.verify_file(file, key_name="unpublished")
+        with self.assertRaises(TypeError):
+            self.node.verify_file(file, keys=keys, one_of={"root": root})
 
     def test_one_proof_covers_many_inputs(self):
         inputs = [dict(INPUT, leaves=INPUT["leaves"][:count]) for count in (2, 3)]

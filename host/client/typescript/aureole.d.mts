@@ -252,12 +252,15 @@ export class Aureole {
     proofs: Iterable<[PublicInputs, Uint8Array]> | Iterable<[SentPublicInputs, Uint8Array | string]>,
   ): Promise<VerifyBatchReport>;
   /**
-   * Verifies a proof file, given as its text, its bytes or its parsed JSON. Name the `circuit` that you expect, or
-   * the digest of its `key`. `publicInputs` are values that the proof must have. Test the verdict's `valid`.
+   * Verifies a proof file, given as its text, its bytes or its parsed JSON. Name the `circuit` that you expect, the
+   * digest of its `key`, several digests as `keys`, or a published `keyName`. `publicInputs` are values that the proof
+   * must have. `oneOf` lists the values of which a public input must have one. An empty list is an error. Test the
+   * verdict's `valid`; its `key_digest` is the key that matched.
    */
   verifyFile(
     file: string | Uint8Array | ArrayBuffer | { [key: string]: Json },
-    expected: ({ circuit: string | Circuit } | { key: string }) & { publicInputs?: SentPublicInputs } & Abortable,
+    expected: ({ circuit: string | Circuit } | { key: string } | { keys: readonly string[] } | { keyName: string }) &
+      { publicInputs?: SentPublicInputs; oneOf?: Record<string, readonly Sent[]> } & Abortable,
   ): Promise<FileVerdict>;
   /** The receipt of a task's proof. It can be verified offline with the log's key. */
   receipt(task: string | Task): Promise<{ [key: string]: unknown }>;

@@ -267,15 +267,24 @@ export class Aureole {
   }
 
   async verifyFile(file, expected) {
-    const { circuit, key, publicInputs = {}, signal } = only(expected, "circuit", "key", "publicInputs", "signal");
+    const { circuit, key, keys, keyName, publicInputs = {}, oneOf, signal } =
+      only(expected, "circuit", "key", "keys", "keyName", "publicInputs", "oneOf", "signal");
     // JSON would leave such a name out, and then any value would pass.
     const unset = Object.keys(publicInputs).find((name) => publicInputs[name] === undefined);
     if (unset !== undefined) throw new TypeError(`the expected public input "${unset}" is undefined`);
+    if (oneOf !== undefined && Object.prototype.toString.call(oneOf) !== "[object Object]") {
+      throw new TypeError("oneOf must be an object, such as { root: [newest, previous] }");
+    }
+    const unlisted = Object.keys(oneOf ?? {}).find((name) => !Array.isArray(oneOf[name]));
+    if (unlisted !== undefined) throw new TypeError(`oneOf.${unlisted} must be an array of the values to accept`);
     const body = {
       file: ArrayBuffer.isView(file) || file instanceof ArrayBuffer ? text(file) : file,
       circuit: circuit === undefined ? undefined : idOf(circuit),
       key,
+      keys,
+      key_name: keyName,
       public_inputs: elements(publicInputs),
+      one_of: oneOf && elements(oneOf),
     };
     return this.#http.json("POST", "/proofs/verify:file", { body, patience: WORK_MAX, signal });
   }

@@ -166,6 +166,14 @@ test("a proof file is verified under the expected key", async () => {
   assert.equal((await node.verifyFile(Buffer.from(file), { key })).valid, true);
   assert.equal((await node.verifyFile(JSON.parse(file), { key, publicInputs: { root: 1 } })).valid, false);
   await assert.rejects(node.verifyFile(file, { key, publicInputs: { root: undefined } }), TypeError);
+  const keys = ["0".repeat(64), key];
+  const listed = await node.verifyFile(file, { keys, oneOf: { root: [1n, public_inputs.root] } });
+  assert.deepEqual([listed.valid, listed.key_digest], [true, key]);
+  assert.equal((await node.verifyFile(file, { keys, oneOf: { root: [1, 2] } })).valid, false);
+  await assert.rejects(node.verifyFile(file, { keys: [] }), { code: "proof.expected_key" });
+  await assert.rejects(node.verifyFile(file, { keyName: "unpublished" }), { code: "verifying_key.unknown" });
+  await assert.rejects(node.verifyFile(file, { keys, oneOf: { root: [] } }), { code: "public_inputs.length" });
+  await assert.rejects(node.verifyFile(file, { keys, oneOf: { root: undefined } }), TypeError);
 });
 
 test("one proof covers many inputs", async () => {

@@ -52,6 +52,7 @@ mod refusals;
 mod repeats;
 mod rollout;
 mod sealed;
+mod second_version;
 mod see;
 mod services;
 mod sharing;

@@ -59,6 +59,7 @@ impl Verifier for RealVerifier {
         let facts = facts.map_err(|error| failed(error.to_string()))?;
         Ok(CircuitKey {
             digest: Digest::from_bytes(facts.key_digest.0),
+            halo2: Digest::from_bytes(facts.pinned_sha256),
             proof_bytes: u32::try_from(facts.proof_bytes).unwrap_or(u32::MAX),
         })
     }

@@ -130,9 +130,16 @@ async fn reapplied(kept: &ReleasedData) -> anyhow::Result<Node> {
         .apply(kept.path())
     };
     let keys = |report: Value| -> Vec<String> {
-        let text = report.to_string();
-        let keys = text.split("its verifying key is ").skip(1);
-        keys.map(|rest| rest.chars().take(64).collect()).collect()
+        let entries = report["entries"].as_array().into_iter().flatten();
+        let circuits = entries.filter(|entry| entry["kind"] == "circuit");
+        // Before 0.2.0, a report had the digest only in a sentence.
+        let digests = circuits.filter_map(|entry| {
+            let mut details = entry["details"].as_array()?.iter();
+            let in_sentence =
+                details.find_map(|line| line.as_str()?.strip_prefix("its verifying key is "));
+            entry["key_digest"].as_str().or(in_sentence)
+        });
+        digests.map(str::to_owned).collect()
     };
     let before = keys(kept.document("applied.json")?);
     assert_eq!(before.len(), 2);

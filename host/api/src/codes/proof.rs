@@ -13,11 +13,11 @@ codes! {
     FILE = "proof.file", 422, "the proof file is malformed",
         "`file` is not JSON in the format aureole-proof/1, or lacks a member that verification needs.",
         "Send the file as its prover wrote it. The detail names the fault.";
-    EXPECTED_KEY = "proof.expected_key", 422, "the request does not name one expected key",
-        "A proof file cannot choose its own key. The request has neither `circuit` nor `key`, or it has both and the circuit has another key.",
-        "Name the circuit or the key that your application trusts. Never take it from the file.";
+    EXPECTED_KEY = "proof.expected_key", 422, "the request does not say which keys to accept",
+        "A proof file cannot choose its own key. The request needs one of `circuit`, `key`, `keys` and `key_name`, and `keys` must not be empty. Only `circuit` and `key` go together, and then the circuit must have that key.",
+        "Name the circuit or the keys that your application trusts. Never take them from the file.";
     PUBLIC_INPUTS_LENGTH = "public_inputs.length", 422, "the public inputs do not match the circuit",
-        "A name is missing or unknown, or has another number of elements than the circuit declares.",
+        "A name is missing or unknown, or has another number of elements than the circuit declares, or its list in `one_of` is empty.",
         "GET /api/v1/circuits/{id} lists the names and their numbers of rows.";
     PUBLIC_INPUTS_ENCODING = "public_inputs.encoding", 422, "a public input is malformed",
         "An element is a string of decimal digits, or 0x and 1 to 64 hexadecimal digits. Without 0x, 64 digits and leading zeros are refused, because they could be hexadecimal.",

@@ -1199,6 +1199,9 @@ pub struct CircuitKey {
     pub names: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     #[prost(message, optional, tag = "6")]
     pub revoked: ::core::option::Option<Revocation>,
+    /// In the answer to a revocation: the other digests of the same halo2 key, which are revoked too.
+    #[prost(string, repeated, tag = "7")]
+    pub also_revoked: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -2108,7 +2111,7 @@ pub struct VerifyProofsReply {
     #[prost(message, repeated, tag = "2")]
     pub verdicts: ::prost::alloc::vec::Vec<Verdict>,
 }
-/// It must have `circuit` or `key`, because a file cannot choose its own key.
+/// It must have `circuit`, `key`, `keys` or `key_name`, because a file cannot choose its own key.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct VerifyFileRequest {
     /// The text of the proof file.
@@ -2126,6 +2129,28 @@ pub struct VerifyFileRequest {
         ::prost::alloc::string::String,
         Elements,
     >,
+    /// In place of `circuit` and `key`: the digests of the keys to accept.
+    #[prost(string, repeated, tag = "5")]
+    pub keys: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// In place of those: a name under which the caller's tenant has published keys. Each of them counts unless it is revoked.
+    #[prost(string, optional, tag = "6")]
+    pub key_name: ::core::option::Option<::prost::alloc::string::String>,
+    /// By name, the values of which a public input must have one, such as recent roots.
+    #[prost(map = "string, message", tag = "7")]
+    pub one_of: ::std::collections::HashMap<
+        ::prost::alloc::string::String,
+        verify_file_request::Alternatives,
+    >,
+}
+/// Nested message and enum types in `VerifyFileRequest`.
+pub mod verify_file_request {
+    /// The values of which a public input must have one. An empty list is an error.
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Alternatives {
+        /// Each has all rows of the public input, for one input of the proof.
+        #[prost(message, repeated, tag = "1")]
+        pub values: ::prost::alloc::vec::Vec<super::Elements>,
+    }
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct FileVerdict {
@@ -2141,10 +2166,10 @@ pub struct FileVerdict {
         ::prost::alloc::string::String,
         Elements,
     >,
-    /// Id of the expected circuit.
+    /// Id of the expected circuit. Empty if no key of `keys` or `key_name` matched.
     #[prost(string, tag = "4")]
     pub circuit: ::prost::alloc::string::String,
-    /// Digest of its verifying key.
+    /// Digest of its verifying key, and so the key that matched. Empty if none did.
     #[prost(string, tag = "5")]
     pub key_digest: ::prost::alloc::string::String,
     /// Set if that key is revoked.
@@ -2156,6 +2181,9 @@ pub struct FileVerdict {
     /// The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to trust it.
     #[prost(string, optional, tag = "8")]
     pub trusted_ceremony: ::core::option::Option<::prost::alloc::string::String>,
+    /// For a request with `key_name`: the newest version of the name that has this key.
+    #[prost(uint32, optional, tag = "9")]
+    pub key_version: ::core::option::Option<u32>,
 }
 /// Generated client implementations.
 pub mod proofs_client {

@@ -94,7 +94,7 @@ pub struct Verdict {
     pub trusted_ceremony: Option<String>,
 }
 
-/// A request to verify a proof file. It must have `circuit` or `key`, because a file cannot choose its own key.
+/// A request to verify a proof file. It must have `circuit`, `key`, `keys` or `key_name`, because a file cannot choose its own key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 // Generated TypeScript clients use this type's name for the arguments of the operation `verifyFile`.
@@ -112,9 +112,20 @@ pub struct VerifyFileRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::DIGEST)))]
     pub key: Option<String>,
+    /// In place of `circuit` and `key`: the digests of the keys to accept. An empty list is an error.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "schema", schemars(length(min = 1), inner(regex(pattern = form::DIGEST))))]
+    pub keys: Option<Vec<String>>,
+    /// In place of those: a name under which the caller's tenant has published keys. Each of them counts unless it is revoked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_name: Option<String>,
     /// The values that some or all of the public inputs must have.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub public_inputs: PublicInputs,
+    /// By name, the values of which a public input must have one, such as recent roots. Each value has all rows of
+    /// the public input, for one input of the proof. An empty list is an error.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub one_of: BTreeMap<String, Vec<Elements>>,
 }
 
 /// The result of verifying a proof file.
@@ -129,10 +140,13 @@ pub struct FileVerdict {
     pub reason: Option<String>,
     /// The public inputs by name. Empty unless the proof is valid.
     pub public_inputs: PublicInputs,
-    /// Id of the expected circuit.
+    /// Id of the expected circuit. Empty if no key of `keys` or `key_name` matched.
     pub circuit: String,
-    /// Digest of its verifying key.
+    /// Digest of its verifying key, and so the key that matched. Empty if none did.
     pub key_digest: String,
+    /// For a request with `key_name`: the newest version of the name that has this key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_version: Option<u32>,
     /// Set if that key is revoked. Then the proof is not valid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revoked: Option<Revocation>,
@@ -150,20 +164,44 @@ impl VerifyFileRequest {
     /// Expects the file with this text to prove the circuit with this id.
     pub fn for_circuit(file: &str, circuit: &str) -> Self {
         Self {
-            file: file.into(),
             circuit: Some(circuit.to_owned()),
-            key: None,
-            public_inputs: PublicInputs::new(),
+            ..Self::without_key(file)
         }
     }
 
     /// Expects the file with this text to have a proof under the key with this digest.
     pub fn for_key(file: &str, key: &str) -> Self {
         Self {
+            key: Some(key.to_owned()),
+            ..Self::without_key(file)
+        }
+    }
+
+    /// Expects the file with this text to have a proof under one of the keys with these digests.
+    pub fn for_keys(file: &str, keys: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        Self {
+            keys: Some(keys.into_iter().map(Into::into).collect()),
+            ..Self::without_key(file)
+        }
+    }
+
+    /// Expects the file with this text to have a proof under a key that the caller's tenant has published under this name.
+    pub fn for_key_name(file: &str, name: &str) -> Self {
+        Self {
+            key_name: Some(name.to_owned()),
+            ..Self::without_key(file)
+        }
+    }
+
+    fn without_key(file: &str) -> Self {
+        Self {
             file: file.into(),
             circuit: None,
-            key: Some(key.to_owned()),
+            key: None,
+            keys: None,
+            key_name: None,
             public_inputs: PublicInputs::new(),
+            one_of: BTreeMap::new(),
         }
     }
 }

@@ -29,6 +29,9 @@ pub struct CircuitKey {
     /// Set if the key is revoked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revoked: Option<Revocation>,
+    /// In the answer to a revocation: the other digests of the same halo2 key, which are revoked too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub also_revoked: Vec<String>,
 }
 
 /// The revocation of a key.

@@ -87,7 +87,7 @@ pub(crate) enum VerifyingKey {
         /// The circuit's id (cir_...)
         circuit: String,
     },
-    /// Revoke a circuit's key: proofs under it are no longer valid. This cannot be undone
+    /// Revoke a circuit's key, and all other digests of the same halo2 key: their proofs are no longer valid. This cannot be undone
     Revoke {
         /// The circuit's id (cir_...)
         circuit: String,

@@ -8,8 +8,10 @@
 #[cfg(feature = "evm")]
 mod ceremony;
 mod file;
+mod impact;
 mod name;
 mod plugin;
+mod required;
 mod tenant;
 mod trial;
 
@@ -24,7 +26,7 @@ use aureole_client::codes::{self, node, request};
 use aureole_client::rest::{Me, Role};
 use aureole_client::{Client, Error};
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use self::plugin::Version;
 use super::Context;
@@ -82,6 +84,10 @@ struct Run {
 struct Notes {
     /// The name and version that the entry's digest stands for.
     plugin: Option<String>,
+    /// The digest of the circuit's verifying key, or of the plugin's default circuit's.
+    key_digest: Option<String>,
+    /// What a name's move means for its callers, as further fields of the entry.
+    impact: Map<String, Value>,
     warnings: Vec<String>,
 }
 
@@ -269,7 +275,12 @@ impl Run {
             Ok(changes) => (self.changed(), changes),
             Err(error) => ("failed", vec![format!("{error:#}")]),
         };
-        let Notes { plugin, warnings } = self.notes.take();
+        let Notes {
+            plugin,
+            key_digest,
+            impact,
+            warnings,
+        } = self.notes.take();
         // A name has no entry in the file, so it is reported only with news.
         if kind == name::KIND && details.is_empty() && warnings.is_empty() {
             return true;
@@ -281,13 +292,23 @@ impl Run {
                 .unwrap_or_default();
             print::line(print::foreign(format!("{status:<9}  {kind} {name}{label}")));
             let warnings = warnings.iter().map(|it| format!("warning: {it}"));
-            for detail in details.iter().cloned().chain(warnings) {
+            let key = match kind {
+                "plugin" => "its default circuit's verifying key",
+                _ => "its verifying key",
+            };
+            let key = key_digest.iter().map(|digest| format!("{key} is {digest}"));
+            for detail in details.iter().cloned().chain(key).chain(warnings) {
                 print::line(format_args!("{:13}{}", "", print::foreign(detail)));
             }
         }
-        self.entries.borrow_mut().push(json!({
+        let mut document = json!({
             "kind": kind, "name": name, "status": status, "details": details, "plugin": plugin, "warnings": warnings,
-        }));
+            "key_digest": key_digest,
+        });
+        for (field, value) in impact {
+            document[field] = value;
+        }
+        self.entries.borrow_mut().push(document);
         status != "failed"
     }
 }

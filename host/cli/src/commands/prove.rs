@@ -109,7 +109,7 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
         .contract
         .filter(|_| for_evm && context.output == Output::Text);
     let fits = contract.map(|cost| check_contract(cost.code_bytes, cost.code_bytes_max));
-    task::show(context, task).await?;
+    task::show_with_key(context, task, circuit.key_digest).await?;
     if context.output == Output::Text {
         options.to.announce(matches!(fits, Some(Ok(()))));
     }
@@ -193,12 +193,12 @@ pub(super) fn deadline(given: Deadline) -> anyhow::Result<Timestamp> {
     Ok(Timestamp::from_millis(u64::try_from(millis)?))
 }
 
-/// Writes a done task's bundle, as one file or as a folder.
+/// Writes a done task's bundle, as one file or as a folder. Returns the digest of its key.
 pub(super) async fn download(
     client: &aureole_client::Client,
     task: &str,
     to: &Destination,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<Option<String>> {
     let Some(folder) = &to.out else {
         return match client.proof_file(task).await {
             Err(error)
@@ -208,7 +208,13 @@ pub(super) async fn download(
             {
                 bail!("this node is too old to write a proof as one file: give -o a folder")
             }
-            downloaded => to.write_file(&downloaded?),
+            downloaded => {
+                let bytes = downloaded?;
+                to.write_file(&bytes)?;
+                // A newer node's file may have members that this program does not know.
+                let file: Value = serde_json::from_slice(&bytes).unwrap_or_default();
+                Ok(file["key_digest"].as_str().map(str::to_owned))
+            }
         };
     };
     let downloaded = client.bundle(task).await?;
@@ -240,5 +246,6 @@ pub(super) async fn download(
         params: Some(downloaded.circuit.params),
         file: None,
     };
-    bundle.write(folder)
+    bundle.write(folder)?;
+    Ok(Some(bundle.manifest.key_digest))
 }

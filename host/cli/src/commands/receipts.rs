@@ -130,6 +130,7 @@ fn verify(
         "origin": held.as_ref().ok().map(|verified| &verified.origin),
         "size": held.as_ref().ok().map(|verified| verified.head.size),
         "index": receipt.index,
+        "key_digest": leaf.key.to_string(),
         "leaf": leaf,
     });
     print::result(context.output, &document, |_| match &held {

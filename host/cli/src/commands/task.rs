@@ -53,10 +53,10 @@ pub(crate) async fn run(context: &Context, verb: Task) -> anyhow::Result<ExitCod
             }
         }
         Task::Bundle { id, to } => {
-            prove::download(&client, &id, &to).await?;
+            let key_digest = prove::download(&client, &id, &to).await?;
             print::result(
                 context.output,
-                &serde_json::json!({"bundle": to.path()}),
+                &serde_json::json!({"bundle": to.path(), "key_digest": key_digest}),
                 |_| {
                     to.announce(false);
                 },
@@ -68,6 +68,15 @@ pub(crate) async fn run(context: &Context, verb: Task) -> anyhow::Result<ExitCod
 
 /// Prints a task, with the time left if it has not ended.
 pub(super) async fn show(context: &Context, task: View) -> anyhow::Result<()> {
+    show_with_key(context, task, None).await
+}
+
+/// As [`show`], with the key's digest in the JSON.
+pub(super) async fn show_with_key(
+    context: &Context,
+    task: View,
+    key_digest: Option<String>,
+) -> anyhow::Result<()> {
     let (mut lines, mut ends_in_ms) = (Vec::new(), None);
     if context.output == Output::Text {
         let client = context.client()?;
@@ -81,7 +90,13 @@ pub(super) async fn show(context: &Context, task: View) -> anyhow::Result<()> {
                 .and_then(|told| told.ends_in_ms);
         }
     }
-    print::result(context.output, &without_proof(task), |task| {
+    let document = without_proof(task);
+    let keyed = print::WithKey {
+        document,
+        key_digest,
+    };
+    print::result(context.output, &keyed, |keyed| {
+        let task = &keyed.document;
         print::task(task, &lines);
         if let Some(left) = progress::time_left(task.stage, ends_in_ms) {
             print::line(format_args!("  time       {left}"));

@@ -1,23 +1,21 @@
 //! `aureole verify`: verifies bundles offline against their own circuits, or on a node.
 
+mod named_keys;
 pub(super) mod offline;
 mod on_node;
 mod report;
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::process::ExitCode;
 
-use anyhow::{Context as _, ensure};
 use aureole_client::rest::{ProvedInput, Revocation};
-use aureole_proof_file::{KeyFile, limits::KEY_FILE_BYTES_MAX};
 use aureole_verify::{Outcome, Verdict};
 use serde::Serialize;
 use serde_json::json;
 
+use self::named_keys::NamedKeys;
 use super::Context;
 use crate::arguments::Verify;
-use crate::bundle::read_bounded;
 use crate::order::InputOrder;
 use crate::print;
 
@@ -28,38 +26,6 @@ const UNKNOWN_KEY: &str = "the key is unknown, and a circuit of the sender's cho
 /// Why a proof of `member` does not pass by itself.
 const UNKNOWN_GROUP: &str = "anybody can prove membership in a group of their own: give the ballot or the group with \
                              --published, or its `root`, `last_index` and `scope` with --expect";
-
-/// The key that `--key` names.
-enum NamedKey {
-    Digest(String),
-    File(Box<KeyFile>),
-}
-
-impl NamedKey {
-    /// 64 hex digits are always a digest, so that a sender's file of that name cannot stand in for it.
-    fn read(argument: &str) -> anyhow::Result<Self> {
-        let digits = argument.trim();
-        if digits.len() == 64 && digits.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-            return Ok(Self::Digest(digits.to_ascii_lowercase()));
-        }
-        let path = Path::new(argument);
-        ensure!(
-            path.exists(),
-            "the key that you named is not a digest, and no file has that name: write its 64 hex digits, or the \
-             path of a key file"
-        );
-        let key = KeyFile::read(&read_bounded(path, KEY_FILE_BYTES_MAX as u64)?);
-        let key = key.with_context(|| print::foreign(path.display()))?;
-        Ok(Self::File(Box::new(key)))
-    }
-
-    fn digest(&self) -> &str {
-        match self {
-            Self::Digest(digest) => digest,
-            Self::File(file) => &file.key_digest,
-        }
-    }
-}
 
 /// The result of verifying a bundle.
 #[derive(Debug, Default, Serialize)]
@@ -83,6 +49,9 @@ struct BundleVerdict {
     /// What the bundle calls its plugin. This name is not checked.
     claimed_plugin: String,
     key_digest: String,
+    /// With `--key-name`: the newest version of the name that has this key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key_version: Option<u32>,
     public_inputs: BTreeMap<String, Vec<String>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     together: Vec<ProvedInput>,
@@ -110,10 +79,10 @@ impl BundleVerdict {
 
 /// Verifies; a proof that does not hold is an answer with exit code 1, not an error.
 pub(crate) async fn run(context: &Context, options: &Verify) -> anyhow::Result<ExitCode> {
-    let key = options.key.as_deref().map(NamedKey::read).transpose()?;
+    let keys = NamedKeys::read(context, options).await?;
     let results = match options.on_node {
-        true => on_node::judge(context, options, key.as_ref().map(NamedKey::digest)).await?,
-        false => offline::judge(context, options, key)?,
+        true => on_node::judge(context, options, keys.digests().as_deref()).await?,
+        false => offline::judge(context, options, &keys)?,
     };
     let mut judged = Vec::new();
     for (result, path) in results.into_iter().zip(&options.bundles) {
@@ -127,19 +96,22 @@ pub(crate) async fn run(context: &Context, options: &Verify) -> anyhow::Result<E
             result => result?,
         };
         one.file = path.display().to_string();
+        keys.complete(&mut one);
         judged.push(one);
     }
-    show(context, &judged)
+    show(context, &judged, &keys)
 }
 
-fn show(context: &Context, judged: &[BundleVerdict]) -> anyhow::Result<ExitCode> {
+fn show(context: &Context, judged: &[BundleVerdict], keys: &NamedKeys) -> anyhow::Result<ExitCode> {
     let valid = judged.iter().all(|one| one.valid);
     if let [one] = judged {
         print::result(context.output, one, in_full)?;
     } else {
         let document = json!({"valid": valid, "verdicts": judged});
         print::result(context.output, &document, |_| {
-            judged.iter().for_each(in_short);
+            for one in judged {
+                in_short(one, keys);
+            }
         })?;
     }
     Ok(match valid {
@@ -164,6 +136,9 @@ fn in_full(judged: &BundleVerdict) {
     if judged.forgeable {
         print::line(format_args!("  warning    {}", print::FORGEABLE));
     }
+    if let Some(version) = judged.key_version {
+        print::line(format_args!("  version    {version} of the published name"));
+    }
     if let Some(verdict) = &judged.verdict {
         return report::facts(verdict);
     }
@@ -181,17 +156,19 @@ fn in_full(judged: &BundleVerdict) {
     }
 }
 
-fn in_short(judged: &BundleVerdict) {
+fn in_short(judged: &BundleVerdict, keys: &NamedKeys) {
     let dir = print::foreign(&judged.file);
     if !judged.valid {
         let reason = print::foreign(judged.reason.as_deref().unwrap_or_default());
         return print::line(format_args!("{}  {dir}: {reason}", judged.refusal()));
     }
     let ceremony = judged.trusted_ceremony.as_deref();
+    let is_one_of_several = keys.digests().is_some_and(|digests| digests.len() > 1);
     let remarks = [
         judged.forgeable.then(|| print::FORGEABLE.to_owned()),
         ceremony.map(print::trusted_ceremony),
         judged.verdict.as_ref().map(Verdict::trust_sentence),
+        is_one_of_several.then(|| format!("its digest is {}", judged.key_digest)),
         judged
             .verdict
             .as_ref()
@@ -202,13 +179,4 @@ fn in_short(judged: &BundleVerdict) {
         remarks if remarks.is_empty() => print::line(format_args!("valid  {dir}")),
         remarks => print::line(format_args!("valid  {dir}: {remarks}")),
     }
-}
-
-/// Refuses a key that is not the one asked for.
-fn check_key(key: &str, wanted: Option<&str>) -> anyhow::Result<()> {
-    ensure!(
-        wanted.is_none_or(|wanted| wanted == key),
-        "the bundle's key is {key}, not the one asked for"
-    );
-    Ok(())
 }

@@ -65,6 +65,11 @@ fn circuit_key(key: &rest::CircuitKey) {
         print::line(format_args!("names      {}", key.names.join(", ")));
     }
     key.revoked.iter().for_each(revocation);
+    for twin in &key.also_revoked {
+        print::line(format_args!(
+            "REVOKED {twin} too: it has the same halo2 key"
+        ));
+    }
 }
 
 fn revocation(revocation: &rest::Revocation) {

@@ -13,7 +13,7 @@ import numbers
 import operator
 import re
 import urllib.parse
-from collections.abc import Iterator, Mapping, Sequence, ValuesView
+from collections.abc import Iterable, Iterator, Mapping, Sequence, ValuesView
 from typing import Any, SupportsIndex, Union
 
 Bytes = Union[bytes, bytearray, memoryview]
@@ -124,6 +124,15 @@ def claim(public_inputs: PublicInputs | None, proof: Bytes | str) -> dict[str, A
 def elements(public_inputs: PublicInputs | None) -> Any:
     """Public inputs as the routes that verify take them."""
     return _elements(_plain(public_inputs, "/public_inputs", 0))
+
+
+def alternatives(one_of: Mapping[str, Iterable[Any]]) -> Any:
+    """The values of which each public input must have one."""
+    for name, values in one_of.items():
+        # A text would count as a list of its digits.
+        if isinstance(values, (str, bytes, bytearray, Mapping)) or not isinstance(values, Iterable):
+            raise TypeError(f"/one_of/{_escaped(name)}: give a list of the values to accept")
+    return _elements(_plain({name: list(values) for name, values in one_of.items()}, "/one_of", 0))
 
 
 def _elements(value: Any) -> Any:

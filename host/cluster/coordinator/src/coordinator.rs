@@ -12,8 +12,8 @@ use aureole_api::internal::v1::raft_server::RaftServer;
 use aureole_api::internal::v1::workers_server::WorkersServer;
 use aureole_api::leader::Redirect;
 use aureole_ledger::{
-    Act, Ceiling, Command, Millis, Outcome, PluginBackends, Stage, State, StateError, TaskId,
-    TaskRecord, TenantId, WorkerId, WorkerView,
+    Act, Ceiling, Command, Digest, Millis, Outcome, PluginBackends, Stage, State, StateError,
+    TaskId, TaskRecord, TenantId, WorkerId, WorkerView,
 };
 use aureole_store::{SharedBlobs, TileLog};
 use tokio::runtime::Handle;
@@ -162,6 +162,18 @@ impl Coordinator {
     /// A proposal whose future is dropped may or may not be committed.
     pub async fn propose(&self, command: impl Into<Command>) -> Result<Outcome, ProposeError> {
         self.inner.propose(command.into()).await
+    }
+
+    /// Revokes the ready circuits that have the same halo2 key as a revoked one, and returns their keys' digests. The
+    /// work goes on if the caller stops waiting.
+    ///
+    /// # Errors
+    /// Why a circuit could not be compared or revoked. Another call tries again.
+    pub async fn revoke_twins(&self, key: Digest, actor: String) -> Result<Vec<Digest>, String> {
+        let inner = Arc::clone(&self.inner);
+        let revoked = tokio::spawn(async move { inner.revoke_twins(key, &actor).await }).await;
+        let revoked = revoked.map_err(|error| error.to_string())?;
+        revoked.map_err(|problem| problem.detail)
     }
 
     /// Checks that every member's build supports a level, such as that of a command.
@@ -547,7 +559,7 @@ impl Coordinator {
     ///
     /// # Errors
     /// The state cannot be encoded, which does not happen with a state that this process built.
-    pub fn state_digest(&self) -> Result<aureole_ledger::Digest, StateError> {
+    pub fn state_digest(&self) -> Result<Digest, StateError> {
         self.read(State::digest)
     }
 

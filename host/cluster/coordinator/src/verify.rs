@@ -40,6 +40,8 @@ pub enum Verdict {
 pub struct CircuitKey {
     /// Identity of the key.
     pub digest: Digest,
+    /// Identity of halo2's own key and of the accumulator. Unlike `digest`, it covers no names.
+    pub halo2: Digest,
     /// Bytes of every proof.
     pub proof_bytes: u32,
 }

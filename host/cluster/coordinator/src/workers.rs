@@ -11,6 +11,7 @@ mod measured;
 mod offers;
 mod parked;
 mod sealed;
+mod twins;
 mod verifier;
 mod weigh;
 

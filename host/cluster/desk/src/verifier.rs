@@ -220,8 +220,11 @@ impl Verifier for ChildVerifier {
             .key_digest
             .parse()
             .map_err(|_| failed("the verifying key's digest is malformed"))?;
+        // Declaring a forgotten accumulator mends a circuit, and leaves halo2's key as it is.
+        let halo2 = format!("{} {:?}", key.pinned_sha256, key.accumulator);
         Ok(CircuitKey {
             digest,
+            halo2: Digest::of(halo2.as_bytes()),
             proof_bytes: key.proof_bytes,
         })
     }

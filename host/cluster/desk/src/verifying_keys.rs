@@ -76,6 +76,7 @@ impl Handle<GetCircuitKey> for Desk {
             proof_bytes: facts.proof_bytes.into(),
             names,
             revoked,
+            also_revoked: Vec::new(),
         })
     }
 }
@@ -143,7 +144,16 @@ impl Handle<RevokeVerifyingKey> for Desk {
                     target: "audit", actor = %caller.credential, %key, %circuit, failed,
                     "verifying key revoked"
                 );
-                self.perform(caller, GetCircuitKey { circuit }).await
+                let twins = self.coordinator.revoke_twins(key, caller.actor()).await;
+                let twins = twins.map_err(|cause| {
+                    tracing::error!(%key, cause, "could not extend a revocation to the same halo2 key");
+                    let detail = "the key is revoked, but another circuit with the same halo2 key may not be: repeat \
+                                  the revocation, and see the leader's log if it fails again";
+                    Problem::new(codes::node::VERIFIER_FAILED, detail)
+                })?;
+                let mut view = self.perform(caller, GetCircuitKey { circuit }).await?;
+                view.also_revoked = twins.iter().map(Digest::to_string).collect();
+                Ok(view)
             }
             _ => Err(unexpected_outcome()),
         }

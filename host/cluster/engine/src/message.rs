@@ -333,6 +333,8 @@ pub struct Prepared {
     pub key_digest: String,
     /// SHA-256 of the key as stock halo2 writes it, in hex.
     pub pinned_sha256: String,
+    /// The instance cells of the accumulator, which verifiers check beside that key.
+    pub accumulator: Option<[(u32, u32); 12]>,
     /// The circuit has 2^k rows.
     pub k: u32,
     /// Whether its witnesses have a second phase.

@@ -39,7 +39,7 @@ pub struct GetCircuitKey {
     pub circuit: CircuitId,
 }
 
-/// Revokes a circuit's key permanently. A second revocation succeeds and keeps the first reason.
+/// Revokes a circuit's key permanently, and every other digest of the same halo2 key. A second revocation succeeds and keeps the first reason.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RevokeVerifyingKey {
     /// The circuit.
@@ -76,4 +76,5 @@ impl Verb for RevokeVerifyingKey {
     type Answer = CircuitKey;
     const NAME: &'static str = "revoke_verifying_key";
     const ROLES: Roles = ADMINS;
+    const TAKES: std::time::Duration = crate::LONG;
 }

@@ -70,7 +70,7 @@ function answer({ outcome, reason, trust, first_party, published }) {
     const advice = "Get the circuit's key digest from a source that you trust, and name it below.";
     return element(section, element("h2", "Not verified: unknown key"), element("p", why), element("p", advice));
   }
-  const key = trust === "named" ? "the key that you named" : `the key of Aureole's own plugin “${first_party?.plugin}”`;
+  const key = trust === "named" ? "a key that you named" : `the key of Aureole's own plugin “${first_party?.plugin}”`;
   const claims = (first_party?.claims ?? []).map((claim) => element("p.claim", claim));
   if (published === "not_compared") {
     const why = `The proof holds under ${key}, but its sender may have made up the list or the group.`;
@@ -95,7 +95,7 @@ function checks({ key_digest, trust, first_party, expected, published, ceremony,
   const params = JSON.stringify(first_party?.params);
   const checked = list("What this page checked", [
     `The proof fits these values and the key ${key_digest}.`,
-    trust === "named" && "That key is the one that you named.",
+    trust === "named" && "That key is one that you named.",
     first_party && `That key belongs to the plugin “${first_party.plugin}”${params === "{}" ? "" : ` with the parameters ${params}`}.`,
     ...expected.map(({ name, value }) => `${name} is ${value}, as you expected.`),
     ceremony && `The proof is for Ethereum, and relies on the ${ceremony.known ? "public " : ""}ceremony “${ceremony.name}”.`,
@@ -156,8 +156,14 @@ function wanted() {
     if (!name) return `“${line}” is not an expected value: write a name and a value, such as lo=18`;
     expect.push({ name, value: value.trim() });
   }
-  const [key, log] = [byId("key").value.trim(), byId("log").value.trim()];
-  return { key: key || null, expect, log_keys: log ? [log] : [] };
+  const lists = [];
+  for (const line of byId("one-of").value.split("\n").filter((line) => line.trim())) {
+    const [, name, values] = /^\s*([^=\s]+)\s*=\s*(\S.*)$/.exec(line) ?? [];
+    if (!name) return `“${line}” is not a list of values: write a name and its values, such as root=0x12|0x34`;
+    lists.push({ name, values: values.split("|").map((value) => value.trim()) });
+  }
+  const [keys, log] = [byId("key").value.trim(), byId("log").value.trim()];
+  return { keys: keys ? keys.split(/[\s,]+/).filter(Boolean) : null, expect, one_of: lists, log_keys: log ? [log] : [] };
 }
 
 /** @param {number} [maxWork] */
@@ -182,8 +188,8 @@ async function check(maxWork) {
   try {
     const file = new Uint8Array(await chosen.blob.slice(0, FILE_BYTES_MAX + 1).arrayBuffer());
     const published = await byId("published").files?.[0]?.slice(0, FILE_BYTES_MAX).text();
-    const keyFile = await byId("key-file").files?.[0]?.slice(0, FILE_BYTES_MAX).text();
-    own.postMessage({ packed, recipient: [recipient, published, maxWork, keyFile], file });
+    const keyFiles = await Promise.all(Array.from(byId("key-file").files ?? [], (key) => key.slice(0, FILE_BYTES_MAX).text()));
+    own.postMessage({ packed, recipient: [recipient, published, maxWork, keyFiles.length > 0 ? keyFiles : null], file });
   } catch {
     finish({ error: "the file could not be read: choose it again, and not a folder" });
   }

@@ -40,7 +40,7 @@ export async function verify(file, options = {}) {
     recipientOf(wanted),
     await textOf(published),
     maxWork && Math.min(Math.ceil(maxWork), Number.MAX_SAFE_INTEGER),
-    await textOf(keyFile),
+    keyFile === undefined ? null : await Promise.all([keyFile].flat().map(textOf)),
   ];
   if (!node && !globalThis.Worker) throw new Error("no worker can start here: verify in a page, or in an extension's offscreen document");
   const job = { packed: await own("verifier.bin", filesUrl), recipient, file: await bytesOf(file) };
@@ -72,19 +72,39 @@ export function selfVerifyingPage(page, file) {
  * A misspelt option would switch a check off, so it is an error.
  * @param {Omit<Options, "signal" | "published" | "keyFile" | "maxWork" | "filesUrl">} options
  */
-function recipientOf({ key, expect = {}, ceremonies, logKeys, ...other }) {
+function recipientOf({ key, keys, expect = {}, oneOf = {}, ceremonies, logKeys, ...other }) {
   const [unknown] = Object.keys(other);
-  if (unknown) throw new TypeError(`unknown option \`${unknown}\`: use key, keyFile, expect, published, ceremonies, logKeys, maxWork, filesUrl or signal`);
+  if (unknown) throw new TypeError(`unknown option \`${unknown}\`: use key, keys, keyFile, expect, oneOf, published, ceremonies, logKeys, maxWork, filesUrl or signal`);
   if (Object.prototype.toString.call(expect) !== "[object Object]") {
     throw new TypeError("`expect` must be an object, such as { lo: 18 }");
   }
-  const expected = Object.entries(expect).map(([name, value]) => {
-    if ([value].flat().some((one) => typeof one === "number" && !Number.isSafeInteger(one))) {
-      throw new TypeError(`\`expect.${name}\` is not an exact integer: pass a string or a bigint`);
-    }
-    return { name, value: String(value) };
+  if (Object.prototype.toString.call(oneOf) !== "[object Object]") {
+    throw new TypeError("`oneOf` must be an object, such as { root: [newest, previous] }");
+  }
+  if (Array.isArray(key)) throw new TypeError("`key` is one digest: pass a list as `keys`");
+  // A list that failed to load must not fall back to the first-party keys.
+  if (keys !== undefined && !Array.isArray(keys)) throw new TypeError("`keys` must be an array of digests");
+  const expected = Object.entries(expect).map(([name, value]) => ({ name, value: written(value, `expect.${name}`) }));
+  const lists = Object.entries(oneOf).map(([name, values]) => {
+    if (!Array.isArray(values)) throw new TypeError(`\`oneOf.${name}\` must be an array of the values to accept`);
+    return { name, values: Array.from(values, (value, index) => written(value, `oneOf.${name}[${index}]`)) };
   });
-  return { key, expect: expected, ceremonies, log_keys: logKeys };
+  return { key, keys, expect: expected, one_of: lists, ceremonies, log_keys: logKeys };
+}
+
+/**
+ * One expected value as the verifier reads it.
+ * @param {unknown} value
+ * @param {string} option
+ */
+function written(value, option) {
+  const elements = [value].flat();
+  if (elements.some((one) => typeof one === "number" && !Number.isSafeInteger(one))) {
+    throw new TypeError(`\`${option}\` is not an exact integer: pass a string or a bigint`);
+  }
+  if (elements.some((one) => one === undefined || one === null)) throw new TypeError(`\`${option}\` has no value`);
+  // Without the space, the elements [1, 234, 567] would read as the amount 1,234,567.
+  return elements.join(", ");
 }
 
 /** @param {ProofFile} [file] */

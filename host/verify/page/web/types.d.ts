@@ -6,10 +6,14 @@ type Value = string | number | bigint;
 export interface Options {
   /** The digest of the one key to accept. */
   key?: string;
-  /** In place of `key`: the file of `aureole verifying-key export`, which a small proof file needs. Never take it from the proof's sender. */
-  keyFile?: ProofFile;
-  /** Values that the public inputs must have, by name. Amounts are in whole units, as a verdict shows them. */
+  /** In place of `key`: the digests of the keys to accept, such as those of two versions. An empty list is an error. */
+  keys?: readonly string[];
+  /** In place of digests: one or more files of `aureole verifying-key export`, which small proof files need. Never take one from the proof's sender. */
+  keyFile?: ProofFile | ProofFile[];
+  /** Values that the public inputs must have, by name. An array is the rows of one value. Amounts are in whole units, as a verdict shows them. */
   expect?: Record<string, Value | Value[]>;
+  /** By name, the values of which a public input must have one, such as recent roots. Each is written as in `expect`. An empty list is an error. */
+  oneOf?: Record<string, readonly (Value | Value[])[]>;
   /** A list's `published.json` or a `ballot.json`, in the same forms as a proof file. Other files of a group need `expect.scope`. */
   published?: ProofFile;
   /** Estimated seconds that a circuit may cost unless it is first-party: 20 by default. */
@@ -52,6 +56,7 @@ export interface Verdict {
   } | null;
   /** Why the key was trusted. */
   trust: "named" | "first_party" | "none";
+  /** Of a verified proof: the key that matched. */
   key_digest: string;
   /** What the verifier's own table says about the circuit. */
   first_party: About | null;
@@ -59,7 +64,7 @@ export interface Verdict {
   sender: About;
   /** The public inputs of each input, in the circuit's order. */
   inputs: PublicValue[][];
-  /** The expectations that were met under a trusted key. */
+  /** The expectations that were met under a trusted key, with the values of `oneOf` that matched. */
   expected: { name: string; value: string }[];
   /** For a valid proof of a list or a group. With `not_compared`, the sender may have made that up. */
   published: "matches" | "not_compared" | null;

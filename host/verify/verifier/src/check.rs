@@ -15,8 +15,8 @@ use crate::limits::WORK_DEFAULT;
 use crate::public_inputs::PublicInputs;
 use crate::verdict::{UNKNOWN_GROUP, UNKNOWN_KEY};
 use crate::{
-    About, CeremonyUsed, Error, Options, Outcome, Parameters, Publication, Reason, ReasonCode,
-    Recipient, Trust, Verdict, known, reading, receipt, work,
+    About, CeremonyUsed, Error, Expectation, Options, Outcome, Parameters, Publication, Reason,
+    ReasonCode, Recipient, Trust, Verdict, known, reading, receipt, work,
 };
 
 /// What a proof system is asked.
@@ -54,7 +54,7 @@ pub fn verify(
     verify_with(file, recipient, &Options::default(), parameters)
 }
 
-/// As [`verify`], with a published file, a key file, a key of the recipient's own, or another limit on the work.
+/// As [`verify`], with a published file, key files, a key of the recipient's own, or another limit on the work.
 ///
 /// # Errors
 /// As [`verify`].
@@ -67,17 +67,14 @@ pub fn verify_with(
     file.check()?;
     let log_keys = receipt::log_keys(&recipient.log_keys)?;
     let max_work = options.max_work.unwrap_or(WORK_DEFAULT);
-    let key_file = options.key_file.as_ref();
-    if let Some(key) = key_file {
-        if recipient.key.is_some() {
-            return Err(Error::Recipient(
-                "give a key's digest or a key file, and not both: a digest does not vouch for all of a key file"
-                    .to_owned(),
-            ));
-        }
-        if key.key_digest != file.key_digest {
-            return Ok(Verdict::of_other_key(file));
-        }
+    recipient.check(options)?;
+    // The file's digest only picks among the recipient's keys. The proof is then verified under that key.
+    let key_files = options.key_files.as_deref().unwrap_or_default();
+    let key_file = key_files
+        .iter()
+        .find(|key| key.key_digest == file.key_digest);
+    if key_file.is_none() && options.key_files.is_some() {
+        return Ok(Verdict::of_other_key(file, key_files.len()));
     }
     let circuit = {
         let bytes = key_file.map_or(&file.circuit, |key| &key.outline).bytes()?;
@@ -109,7 +106,7 @@ pub fn verify_with(
         let key_from_file = found.is_key_from_file.then_some(key);
         known::find(&circuit_digest, key_from_file)
     });
-    let is_named = recipient.key.is_some() || key_file.is_some();
+    let is_named = recipient.digests().is_some() || key_file.is_some();
     let trust = match (&found.key_digest, known) {
         (Some(_), _) if is_named => Trust::Named,
         (_, Some(_)) => Trust::FirstParty,
@@ -131,16 +128,17 @@ pub fn verify_with(
     };
 
     let changed = opened.err().map(|it| Reason::new(ReasonCode::Proof, it));
-    let checked = match found.fault.or(changed).or_else(|| revocation(file)) {
+    let compared = match found.fault.or(changed).or_else(|| revocation(file)) {
         Some(reason) => Err(reason),
-        None => match difference(&proof, recipient, options)? {
-            Some(reason) => Err(reason),
-            None => receipt::check(file, &flat, log_keys.as_ref()),
-        },
+        None => compare(&proof, recipient, options)?,
+    };
+    let (checked, expected) = match compared {
+        Ok(met) => (receipt::check(file, &flat, log_keys.as_ref()), met),
+        Err(reason) => (Err(reason), Vec::new()),
     };
     let holds = checked.is_ok();
     let is_verified = holds && trust != Trust::None;
-    let expects = !recipient.expect.is_empty() || options.published.is_some();
+    let expects = !expected.is_empty() || options.published.is_some();
     let code = match expects {
         true => ReasonCode::Expectation,
         false => ReasonCode::UnknownKey,
@@ -179,7 +177,7 @@ pub fn verify_with(
         first_party: known
             .map(|(plugin, it)| about(&plugin.name, Some(&it.params), &plugin.presentation)),
         sender: about(&file.plugin, file.params.as_ref(), &file.presentation),
-        expected: Vec::from_iter(recipient.expect.iter().filter(|_| is_verified).cloned()),
+        expected: if is_verified { expected } else { Vec::new() },
         published,
         ceremony: found.ceremony,
         receipt: checked.ok().flatten(),
@@ -188,20 +186,20 @@ pub fn verify_with(
     })
 }
 
-/// The first value that is not the published or the expected one.
-fn difference(
+/// Returns the expectations that the proof meets, or the first value that is not a published or an expected one.
+fn compare(
     proof: &Comparison<'_>,
     recipient: &Recipient,
     options: &Options,
-) -> Result<Option<Reason>, Error> {
+) -> Result<Result<Vec<Expectation>, Reason>, Error> {
     let published = options
         .published
         .iter()
         .try_for_each(|it| it.check(proof, &recipient.expect));
-    match published.and_then(|()| proof.check(&recipient.expect)) {
-        Ok(()) => Ok(None),
+    match published.and_then(|()| proof.check(&recipient.expect, &recipient.one_of)) {
+        Ok(met) => Ok(Ok(met)),
         Err(ComparisonFailure::Differs(message)) => {
-            Ok(Some(Reason::new(ReasonCode::Expectation, message)))
+            Ok(Err(Reason::new(ReasonCode::Expectation, message)))
         }
         Err(ComparisonFailure::Unreadable(message)) => Err(Error::Recipient(message)),
     }
@@ -212,6 +210,7 @@ fn publication(
     recipient: &Recipient,
     options: &Options,
 ) -> Option<Publication> {
+    // Lists of values do not count, because they would pair one group's root with another's last index.
     let is_compared = options.published.is_some()
         || Application::of_plugin(proof.plugin?)?
             .expects_published(proof.inputs, &recipient.expect);
@@ -221,7 +220,7 @@ fn publication(
     })
 }
 
-/// Verifies the proof. A finding has a key digest only if that is the file's, and the recipient's if one is named.
+/// Verifies the proof. A finding has a key digest only if that is the file's, and among any that the recipient has named.
 fn check_proof(
     statement: &Statement<'_>,
     recipient: &Recipient,
@@ -229,15 +228,13 @@ fn check_proof(
     parameters: &dyn Parameters,
 ) -> Result<Finding, Error> {
     let said = &statement.file.key_digest;
-    if let Some(named) = &recipient.key
-        && !named.trim().eq_ignore_ascii_case(said)
+    if let Some(named) = recipient.digests()
+        && !named
+            .iter()
+            .any(|key| key.trim().eq_ignore_ascii_case(said))
     {
-        if named.trim().len() != 64 || !named.trim().bytes().all(|it| it.is_ascii_hexdigit()) {
-            return Err(Error::Recipient(
-                "the key that you named is not a digest: write its 64 hex digits".to_owned(),
-            ));
-        }
-        return Ok(Finding::refused(ReasonCode::OtherKey, other_key(said)));
+        let message = other_key(said, named.len());
+        return Ok(Finding::refused(ReasonCode::OtherKey, message));
     }
     // A named key bounds nothing: only the work shows whether the circuit has that key.
     if known::find(&statement.circuit.digest().to_string(), None).is_none() {
@@ -295,18 +292,22 @@ fn revocation(file: &ProofFile) -> Option<Reason> {
     Some(Reason::new(ReasonCode::Revoked, message))
 }
 
-fn other_key(said: &str) -> String {
-    format!("the proof's key is {}, not the one asked for", quoted(said))
+fn other_key(said: &str, named: usize) -> String {
+    let said = quoted(said);
+    match named {
+        1 => format!("the proof's key is {said}, not the one asked for"),
+        _ => format!("the proof's key is {said}, not one of the {named} asked for"),
+    }
 }
 
 impl Verdict {
-    /// For a proof of another key than the key file's. The key file cannot name that proof's public inputs.
-    fn of_other_key(file: &ProofFile) -> Self {
+    /// For a proof whose key is in no key file. The key files cannot name that proof's public inputs.
+    fn of_other_key(file: &ProofFile, key_files: usize) -> Self {
         Self {
             outcome: Outcome::Invalid,
             reason: Some(Reason::new(
                 ReasonCode::OtherKey,
-                other_key(&file.key_digest),
+                other_key(&file.key_digest, key_files),
             )),
             trust: Trust::None,
             key_digest: file.key_digest.clone(),

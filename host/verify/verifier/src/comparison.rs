@@ -6,7 +6,7 @@ use aureole_proof_file::{Presentation, Reading};
 use crate::amount::{Fault, Written};
 use crate::applications::Application;
 use crate::error::quoted;
-use crate::{Expectation, PublicValue, reading};
+use crate::{Expectation, OneOf, PublicValue, reading};
 
 /// Why a comparison did not pass.
 pub(crate) enum ComparisonFailure {
@@ -34,8 +34,12 @@ pub(crate) fn find<'a>(input: &'a [PublicValue], name: &str) -> Option<&'a Publi
 }
 
 impl Comparison<'_> {
-    /// Checks the expectations for each input to which they apply.
-    pub(crate) fn check(&self, expect: &[Expectation]) -> Result<(), ComparisonFailure> {
+    /// Checks the expectations for each input to which they apply. Returns them, and each list's values that matched.
+    pub(crate) fn check(
+        &self,
+        expect: &[Expectation],
+        one_of: &[OneOf],
+    ) -> Result<Vec<Expectation>, ComparisonFailure> {
         let inputs = match self.plugin.and_then(Application::of_plugin) {
             Some(application) => application.select(self.inputs, expect)?,
             None => Vec::from_iter(self.inputs),
@@ -45,7 +49,48 @@ impl Comparison<'_> {
                 self.compare(input, name, value, "you expected")?;
             }
         }
-        Ok(())
+        let mut met = expect.to_vec();
+        for list in one_of {
+            for input in &inputs {
+                let matched = Expectation {
+                    name: list.name.clone(),
+                    value: self.choose(input, list)?.to_owned(),
+                };
+                if !met.contains(&matched) {
+                    met.push(matched);
+                }
+            }
+        }
+        Ok(met)
+    }
+
+    /// Returns the list's value that the input has.
+    fn choose<'l>(
+        &self,
+        input: &[PublicValue],
+        OneOf { name, values }: &'l OneOf,
+    ) -> Result<&'l str, ComparisonFailure> {
+        let mut matched = None;
+        // Every value is read, so that a malformed one shows before the day on which it is needed.
+        for value in values {
+            match self.compare(input, name, value, "you expected") {
+                Ok(()) => matched = matched.or(Some(value.as_str())),
+                Err(ComparisonFailure::Differs(_)) if find(input, name).is_some() => {}
+                Err(failure) => return Err(failure),
+            }
+        }
+        matched.ok_or_else(|| {
+            let elements = match find(input, name).map_or(0, |found| found.values.len()) {
+                count @ 2.. => {
+                    format!(": each value needs {count} elements, with commas between them")
+                }
+                _ => String::new(),
+            };
+            ComparisonFailure::Differs(format!(
+                "`{name}` is {}, which is not in your list of values{elements}",
+                shown(input, name).unwrap_or_default()
+            ))
+        })
     }
 
     /// Compares one public input. `source` stands before the value in a message.

@@ -1,5 +1,6 @@
 //! What the recipient of a proof trusts and expects.
 
+use std::collections::BTreeSet;
 use std::str::FromStr;
 
 use aureole_proof_file::KeyFile;
@@ -14,8 +15,12 @@ use crate::{Error, Published};
 pub struct Recipient {
     /// The digest of the one key to accept.
     pub key: Option<String>,
+    /// In place of `key`: the digests of the keys to accept, such as those of two versions. An empty list is an error.
+    pub keys: Option<Vec<String>>,
     /// Values that the public inputs must have.
     pub expect: Vec<Expectation>,
+    /// Public inputs that must each have one of several values.
+    pub one_of: Vec<OneOf>,
     /// Fingerprints of ceremonies to trust, besides the known ones.
     pub ceremonies: Vec<String>,
     /// Keys of the log of proofs. With any, the file needs a receipt that one of them signed.
@@ -32,9 +37,9 @@ pub struct Options {
     pub max_work: Option<u64>,
     /// The digest of a key that the recipient has used for proofs of their own. It counts beside the first-party keys.
     pub own_key: Option<String>,
-    /// The one key to accept, in place of [`Recipient::key`]. The proof file then needs no circuit, and its own circuit
-    /// and key are not read.
-    pub key_file: Option<KeyFile>,
+    /// The keys to accept, in place of [`Recipient::keys`]. The proof file then needs no circuit, and its own circuit
+    /// and key are not read. An empty list is an error.
+    pub key_files: Option<Vec<KeyFile>>,
 }
 
 /// A value that a public input must have, for each input of the proof. As text it is `lo=18`.
@@ -46,6 +51,92 @@ pub struct Expectation {
     /// The value as a verdict shows it or as a list writes it, or its element with `0x`.
     /// Commas separate the elements of a list.
     pub value: String,
+}
+
+/// The values that a public input may have, such as a tree's recent roots. As text it is `root=0x12|0x34`.
+///
+/// Each input of the proof must have one of them.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct OneOf {
+    /// The public input's name.
+    pub name: String,
+    /// Each is a whole value, written like that of an [`Expectation`]. An empty list is an error.
+    pub values: Vec<String>,
+}
+
+impl Recipient {
+    /// The digests of `key` or `keys`, if the recipient has given either.
+    pub(crate) fn digests(&self) -> Option<&[String]> {
+        let one = self.key.as_ref().map(std::slice::from_ref);
+        one.or(self.keys.as_deref())
+    }
+
+    /// Refuses malformed keys and lists, whatever the proof is. A caller's empty list must not switch a check off.
+    pub(crate) fn check(&self, options: &Options) -> Result<(), Error> {
+        let refuse = |message: &str| Err(Error::Recipient(message.to_owned()));
+        if self.key.is_some() && self.keys.is_some() {
+            return refuse("give `key` or `keys`, and not both");
+        }
+        let key_files = options.key_files.as_deref();
+        if self.digests().is_some() && key_files.is_some() {
+            return refuse(
+                "give a key's digest or a key file, and not both: a digest does not vouch for all of a key file",
+            );
+        }
+        if self.digests().is_some_and(<[_]>::is_empty) || key_files.is_some_and(<[_]>::is_empty) {
+            return refuse(
+                "the list of keys is empty, so no proof could pass: name at least one key",
+            );
+        }
+        for digest in self.digests().unwrap_or_default() {
+            let digits = digest.trim();
+            if digits.len() != 64 || !digits.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+                return refuse(&format!(
+                    "the key that you named is not a digest: write 64 hex digits in place of `{}`",
+                    quoted(digits)
+                ));
+            }
+        }
+        let mut names = BTreeSet::new();
+        for OneOf { name, values } in &self.one_of {
+            let is_repeated = !names.insert(name);
+            let name = quoted(name);
+            if is_repeated {
+                return refuse(&format!(
+                    "`{name}` has two lists of values: write one, such as {name}=A|B"
+                ));
+            }
+            if values.is_empty() {
+                return refuse(&format!(
+                    "the list of values for `{name}` is empty, so no proof could pass: give at least one value"
+                ));
+            }
+            if let Some(index) = values.iter().position(|value| value.trim().is_empty()) {
+                return refuse(&format!(
+                    "value {} of the list for `{name}` is empty: write a value there, or remove it",
+                    index + 1
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl FromStr for OneOf {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self, Error> {
+        let Ok(Expectation { name, value }) = text.parse() else {
+            return Err(Error::Recipient(format!(
+                "`{}` is not a list of values: write NAME=VALUE|VALUE with at least one value, such as root=0x12|0x34",
+                quoted(text)
+            )));
+        };
+        let values = value.split('|').map(|value| value.trim().to_owned());
+        let values = values.collect();
+        Ok(Self { name, values })
+    }
 }
 
 impl FromStr for Expectation {

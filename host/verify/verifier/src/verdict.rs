@@ -20,7 +20,7 @@ pub struct Verdict {
     pub reason: Option<Reason>,
     /// Why the key was trusted.
     pub trust: Trust,
-    /// The key's digest. In an invalid verdict it may be only what the file says.
+    /// The key's digest, and so which of the recipient's keys matched. In an invalid verdict it may be only what the file says.
     pub key_digest: String,
     /// What the verifier's own table says about the circuit.
     pub first_party: Option<About>,
@@ -28,7 +28,7 @@ pub struct Verdict {
     pub sender: About,
     /// The public inputs of each input, in the circuit's order. The key binds their names.
     pub inputs: Vec<Vec<PublicValue>>,
-    /// The recipient's expectations, if the proof meets them under a trusted key.
+    /// The recipient's expectations, if the proof meets them under a trusted key. Of a list, the values that matched.
     pub expected: Vec<Expectation>,
     /// For a valid proof of a list or a group: whether it is of the published one.
     pub published: Option<Publication>,
@@ -95,7 +95,7 @@ pub enum ReasonCode {
     Proof,
     /// The file's key digest is not that of its circuit.
     KeyDigest,
-    /// The key is not the one that the recipient named.
+    /// The key is not among those that the recipient named.
     OtherKey,
     /// The recipient has not chosen the key.
     UnknownKey,
@@ -164,7 +164,7 @@ impl Verdict {
     #[must_use]
     pub fn trust_sentence(&self) -> String {
         match (self.trust, &self.first_party) {
-            (Trust::Named, _) => "the key is the one that you named".to_owned(),
+            (Trust::Named, _) => "the key is one that you named".to_owned(),
             (Trust::FirstParty, Some(About { plugin, .. })) => {
                 format!("the key is that of Aureole's own plugin `{plugin}`")
             }

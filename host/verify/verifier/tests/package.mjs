@@ -16,6 +16,18 @@ assert.equal((await verify(vector("range"), { expect: { lo: 19 } })).reason?.cod
 const stranger = await verify(vector("look-alike-range").toString());
 assert.deepEqual([stranger.outcome, stranger.reason?.code], ["unknown_key", "unknown_key"]);
 assert.equal((await verify(vector("look-alike-range"), { key: range.key_digest })).reason?.code, "other_key");
+const keys = [range.key_digest, stranger.key_digest];
+const second = await verify(vector("look-alike-range"), { keys });
+assert.deepEqual([second.outcome, second.key_digest], ["verified", stranger.key_digest]);
+assert.equal((await verify(vector("merkle"), { keys })).reason?.code, "other_key");
+assert.deepEqual((await verify(vector("range"), { keys, oneOf: { lo: [17, 18n] } })).expected, [{ name: "lo", value: "18" }]);
+assert.equal((await verify(vector("range"), { oneOf: { lo: [17, 19] } })).reason?.code, "expectation");
+await assert.rejects(verify(vector("range"), { keys: [] }), /list of keys is empty/);
+await assert.rejects(verify(vector("range"), { keyFile: [] }), /list of keys is empty/);
+await assert.rejects(verify(vector("range"), { oneOf: { lo: [] } }), /list of values for `lo` is empty/);
+await assert.rejects(verify(vector("range"), Object({ keys: null })), /must be an array/);
+await assert.rejects(verify(vector("range"), Object({ oneOf: { lo: undefined } })), /must be an array/);
+await assert.rejects(verify(vector("range"), { expect: { lo: [1, 234, 567] } }), /separators|not a number/);
 assert.equal((await verify(vector("forgeable"))).reason?.code, "forgeable");
 
 const ethereum = JSON.parse(vector("ethereum").toString());
@@ -23,6 +35,7 @@ const verdict = await verify(ethereum);
 assert.deepEqual([verdict.outcome, verdict.ceremony], ["verified", { name: "hermez", known: true }]);
 const [keyFile, small] = [vector("preimage-evm.key"), { ...ethereum, circuit: undefined, verifying_key: undefined }];
 assert.deepEqual(await verify(small, { keyFile }), { ...verdict, trust: "named" });
+assert.equal((await verify(small, { keyFile: [keyFile, keyFile] })).outcome, "verified");
 await assert.rejects(verify(small, { key: verdict.key_digest }), /needs the circuit's key file/);
 await assert.rejects(verify(small, { keyFile: ethereum }), /cannot vouch for its own key/);
 assert.equal((await verify(vector("look-alike-preimage-evm"), { keyFile })).reason?.code, "other_key");
@@ -52,5 +65,5 @@ assert.equal((await verify(vector("vote"), { published: vector("ballot") })).pub
 assert.equal((await verify(vector("vote"), { published: vector("ballot-again") })).outcome, "invalid");
 
 await assert.rejects(verify("hello"), /not a proof file/);
-await assert.rejects(verify(vector("range"), Object({ keys: "00" })), /unknown option `keys`/);
+await assert.rejects(verify(vector("range"), Object({ kye: "00" })), /unknown option `kye`/);
 await assert.rejects(verify(vector("range"), { signal: AbortSignal.abort() }), /abort/);

@@ -89,7 +89,12 @@ try {
   await page.getByRole("button", { name: "Check again" }).click();
   assert.match(await verdict(), /^invalid: .*not the one asked for/s);
   assert.match(await give(vector("range")), /^verified: .*you named.*lo is 18, as you expected/s);
-  for (const field of ["#expect", "#log", "#key"]) {
+  await page.fill("#key", `${lookAlike.key_digest}\n${vector("range").key_digest}`);
+  await page.fill("#one-of", "hi=98|99");
+  assert.match(await give(vector("range")), /^verified: .*you named.*hi is 99, as you expected/s);
+  await page.fill("#one-of", "hi=97|98");
+  assert.match(await give(vector("range")), /^invalid: .*not in your list/s);
+  for (const field of ["#one-of", "#expect", "#log", "#key"]) {
     await page.fill(field, "1");
     assert.match(await verdict(), /^changed: (?!.*Verified)/s);
     await page.fill(field, "");

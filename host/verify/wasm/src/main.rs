@@ -1,6 +1,6 @@
 //! The verifier as a WASI command, which `host/verify/page/web/worker.js` runs.
 //!
-//! Its input is one line of JSON, `[recipient, published file, limit on the work, key file]`, then the proof file.
+//! Its input is one line of JSON, `[recipient, published file, limit on the work, key files]`, then the proof file.
 //! Its output is `{"verdict": …}` or `{"error": "…", "work": …}`. WASI gives halo2-axiom the randomness
 //! and the environment variable that it needs.
 
@@ -21,7 +21,7 @@ const SHIPPED: &[u8] = include_bytes!("../pasta.params");
 const SHIPPED_K_MIN: u32 = 4;
 
 /// The first line of the input.
-type Demands = (Recipient, Option<String>, Option<u64>, Option<String>);
+type Demands = (Recipient, Option<String>, Option<u64>, Option<Vec<String>>);
 
 struct BundledParameters;
 
@@ -66,13 +66,14 @@ fn judge() -> Result<Verdict, Cause> {
     let (mut line, mut file) = (String::new(), Vec::new());
     io::stdin().read_line(&mut line)?;
     io::stdin().read_to_end(&mut file)?;
-    let (recipient, published, max_work, key_file): Demands = serde_json::from_str(&line)
+    let (recipient, published, max_work, key_files): Demands = serde_json::from_str(&line)
         .map_err(|error| format!("the options are malformed: {error}"))?;
     let mut options = Options::default();
     options.published = published.as_deref().map(str::parse).transpose()?;
     options.max_work = max_work;
-    options.key_file = key_file
-        .map(|text| KeyFile::read(text.as_bytes()))
+    let read = |text: String| KeyFile::read(text.as_bytes());
+    options.key_files = key_files
+        .map(|texts| texts.into_iter().map(read).collect())
         .transpose()?;
     let file = ProofFile::read(&file)?;
     Ok(verify_with(

@@ -12,7 +12,7 @@ use aureole_client::rest::{Naming, PluginSettings, PluginSettingsRequest, Plugin
 use aureole_ledger::{compare_defaults, compare_versions};
 use aureole_node::ledger_naming;
 
-use super::{Changes, Run, file::Plugin, found, plugin::Version};
+use super::{Changes, Run, file::Plugin, found, impact, plugin::Version};
 use crate::commands::plugin::registry::left_behind;
 
 /// The kind of a name's entry in the report.
@@ -92,9 +92,8 @@ pub(super) async fn settle(
             .any(|it| it.digest == before.digest && it.is_new());
         before.state == PluginState::Ready && !is_new
     });
-    let (before, shared) = before
-        .map(|it| (it.version, it.sharing))
-        .unwrap_or_default();
+    let served = before;
+    let before = served.as_ref().and_then(|plugin| plugin.version.as_deref());
     let mut changes = Changes::new();
     for step in steps(&all) {
         changes.extend(step.change());
@@ -106,14 +105,23 @@ pub(super) async fn settle(
     let after = active
         .filter(|it| it.0 != Naming::Standby)
         .max_by(|a, b| compare(*a, *b));
-    let Some(after) = after.map(|it| it.1).or(before.as_deref()) else {
+    let Some(after) = after.map(|it| it.1).or(before) else {
         return Ok(changes);
     };
-    if let Some(before) = before.as_deref().filter(|it| *it != after) {
+    if let Some((served, before)) = served.as_ref().zip(before.filter(|it| *it != after)) {
         changes.push(format!("move from {before} to {after}"));
         let next = all.iter().find(|it| it.version == after);
-        if let Some(warning) = left_behind(shared.as_ref(), next.map(|it| &it.sharing)) {
+        if let Some(warning) = left_behind(served.sharing.as_ref(), next.map(|it| &it.sharing)) {
             run.warn(warning);
+        }
+        if let Some(next) = next {
+            // The name has moved, so a failed comparison must not hold back the retirements.
+            match impact::report(run, served, &next.digest, next.listed).await {
+                Ok(lines) => changes.extend(lines),
+                Err(error) => run.warn(format!(
+                    "could not compare the keys and inputs of the two versions: {error:#}"
+                )),
+            }
         }
     }
     if let Some((_, target)) = target.filter(|it| it.1 != after) {

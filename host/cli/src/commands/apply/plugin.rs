@@ -1,6 +1,7 @@
 //! Applies a `[[plugin]]`: uploads, shares or retires the plugin, and prepares its circuits.
 
-use std::cell::{Cell, OnceCell};
+use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
@@ -11,6 +12,7 @@ use aureole_client::rest::{
 };
 use aureole_ledger::limits::SHARED_WITH_MAX;
 use aureole_ledger::{CircuitId, Digest, Signer};
+use aureole_runtime::Description;
 use serde_json::Value;
 
 use super::{Changes, Run, file::Plugin, found, name, trial::Trial};
@@ -31,6 +33,10 @@ pub(super) struct Version<'a> {
     pub(super) new_bytes: Cell<Option<u64>>,
     /// Whether the entry and all its circuits have succeeded.
     pub(super) is_ready: bool,
+    /// What a dry run has read from a component that the cluster lacks.
+    pub(super) described: OnceCell<Description>,
+    /// By circuit id, the digests of the circuits that a dry run has recorded.
+    pub(super) recorded: RefCell<BTreeMap<String, Digest>>,
     trial: OnceCell<Trial>,
 }
 
@@ -43,6 +49,8 @@ impl<'a> Version<'a> {
             label: OnceCell::new(),
             new_bytes: Cell::new(None),
             is_ready: false,
+            described: OnceCell::new(),
+            recorded: RefCell::default(),
             trial: OnceCell::new(),
         }
     }
@@ -59,6 +67,14 @@ impl<'a> Version<'a> {
     /// Whether the entry has failed, and is or may be a version of this name.
     pub(super) fn holds_back(&self, name: &str) -> bool {
         !self.is_ready && self.name().is_none_or(|own| own == name)
+    }
+
+    /// Records a circuit in a dry run's sandbox.
+    async fn record(&self, run: &Run, trial: &Trial, params: &Value) -> anyhow::Result<()> {
+        let digest = trial.record(run, params).await?;
+        let id = circuit_id(&self.entry.sha256, params);
+        self.recorded.borrow_mut().insert(id, digest);
+        Ok(())
     }
 
     fn set_label(&self, run: &Run, name: Option<&String>, version: Option<&String>) {
@@ -149,6 +165,13 @@ pub(super) async fn apply(
     if entry.use_only == Some(false) && settings.use_only {
         changes.push(set_use_only(run, &digest, false).await?);
     }
+    if let Some(id) = own
+        .as_ref()
+        .and_then(|plugin| plugin.default_circuit.as_deref())
+    {
+        let circuit = ready_circuit(run, id).await?;
+        run.notes.borrow_mut().key_digest = circuit.and_then(|circuit| circuit.key_digest);
+    }
     let is_deferred =
         own.is_some_and(|it| it.default_params.is_some() && it.default_circuit.is_none());
     ensure!(
@@ -163,7 +186,10 @@ pub(super) async fn apply(
 async fn check_keys(run: &Run, entry: &Plugin, own: Option<&rest::Plugin>) -> anyhow::Result<()> {
     let default = own.filter(|_| entry.default != Some(false));
     let default = default.and_then(|it| it.default_circuit.clone());
-    let declared = entry.circuits.iter().map(|it| circuit_id(entry, &it.0));
+    let declared = entry
+        .circuits
+        .iter()
+        .map(|it| circuit_id(&entry.sha256, &it.0));
     for id in declared.chain(default) {
         check_key(run, &id).await?;
     }
@@ -171,9 +197,7 @@ async fn check_keys(run: &Run, entry: &Plugin, own: Option<&rest::Plugin>) -> an
 }
 
 async fn check_key(run: &Run, circuit: &str) -> anyhow::Result<()> {
-    let current = run.client.circuit(circuit, Duration::ZERO).await;
-    if found(current, codes::circuit::UNKNOWN.code)?
-        .is_some_and(|it| it.state == CircuitState::Ready)
+    if ready_circuit(run, circuit).await?.is_some()
         && let Some(revoked) = run.client.circuit_key(circuit).await?.revoked
     {
         bail!(
@@ -185,8 +209,15 @@ async fn check_key(run: &Run, circuit: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn circuit_id(entry: &Plugin, params: &Value) -> String {
-    CircuitId::of(&entry.sha256, &Digest::of(params.to_string().as_bytes())).to_string()
+pub(super) fn circuit_id(plugin: &Digest, params: &Value) -> String {
+    CircuitId::of(plugin, &Digest::of(params.to_string().as_bytes())).to_string()
+}
+
+/// Returns a circuit, if the cluster has its keys.
+pub(super) async fn ready_circuit(run: &Run, id: &str) -> anyhow::Result<Option<rest::Circuit>> {
+    let current = run.client.circuit(id, Duration::ZERO).await;
+    let current = found(current, codes::circuit::UNKNOWN.code)?;
+    Ok(current.filter(|circuit| circuit.state == CircuitState::Ready))
 }
 
 /// Returns the tenant's own plugin, in any state.
@@ -286,8 +317,9 @@ async fn try_upload(
     let trial = version.trial.get_or_init(|| trial);
     let described = &trial.description;
     if let Some(params) = &described.default_params {
-        trial.record(run, params).await?;
+        version.record(run, trial, params).await?;
     }
+    version.described.get_or_init(|| described.clone());
     version.set_label(run, Some(&described.name), Some(&described.version));
     let planned = || earlier.iter().filter(|it| it.is_ready);
     if let Some(twin) = planned().find(|it| it.label == version.label) {
@@ -408,22 +440,24 @@ pub(super) async fn prepare(
     params: &Value,
 ) -> anyhow::Result<Changes> {
     let plugin = &version.entry.sha256;
-    let id = circuit_id(version.entry, params);
-    let current = run.client.circuit(&id, Duration::ZERO).await;
+    let id = circuit_id(plugin, params);
+    let mut key_digest = ready_circuit(run, &id)
+        .await?
+        .and_then(|circuit| circuit.key_digest);
     let mut changes = Changes::new();
-    if found(current, codes::circuit::UNKNOWN.code)?
-        .is_none_or(|it| it.state != CircuitState::Ready)
-    {
+    if key_digest.is_none() {
         changes.push(format!("prepare {id}"));
         if run.options.dry_run {
-            trial_of(run, version).await?.record(run, params).await?;
+            version
+                .record(run, trial_of(run, version).await?, params)
+                .await?;
         } else {
-            let key = register(run, plugin, params).await?;
-            // Another version may have the same circuit, and so the same key.
+            key_digest = Some(register(run, plugin, params).await?);
+            // Another version may have the same key, which may be revoked.
             check_key(run, &id).await?;
-            changes.push(format!("its verifying key is {key}"));
         }
     }
+    run.notes.borrow_mut().key_digest = key_digest;
     if run.has_settings && !run.options.dry_run && run.me.role != Role::Auditor {
         run.client.keep_circuit(&id).await?;
     }

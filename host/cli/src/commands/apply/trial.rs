@@ -2,7 +2,7 @@
 
 use aureole_client::ceremony;
 use aureole_ir::Field;
-use aureole_ledger::CeremonyParams;
+use aureole_ledger::{CeremonyParams, Digest};
 use aureole_prover::K_MAX;
 use aureole_runtime::Description;
 use serde_json::Value;
@@ -37,14 +37,14 @@ impl Trial {
         })
     }
 
-    /// Checks parameters, and the circuit that the plugin makes of them.
-    pub(super) async fn record(&self, run: &Run, params: &Value) -> anyhow::Result<()> {
+    /// Checks parameters, and the circuit that the plugin makes of them. Returns that circuit's digest.
+    pub(super) async fn record(&self, run: &Run, params: &Value) -> anyhow::Result<Digest> {
         aureole_node::canonical_params(params)?;
         self.schemas.check_params(params).map_err(failure)?;
         let made = self.host.recording(params.clone()).await.map_err(failure)?;
         let (field, k) = (made.circuit.circuit().field, made.circuit.shape().k);
         if field != Field::Bn254Scalar || !run.has_settings {
-            return Ok(());
+            return Ok(made.digest);
         }
         let name = ceremony::named(params).unwrap_or(CeremonyParams::DEFAULT);
         let imported = run.client.ceremonies().await?.ceremonies;
@@ -59,6 +59,6 @@ impl Trial {
                 "the cluster lacks the ceremony {name} for k = {k}: add a [[ceremony]]"
             ));
         }
-        Ok(())
+        Ok(made.digest)
     }
 }

@@ -66,7 +66,11 @@ struct Finding {
 
 /// The steps so far, in order.
 #[derive(Debug, Default)]
-pub(super) struct Findings(Vec<Finding>);
+pub(super) struct Findings {
+    steps: Vec<Finding>,
+    /// The digest of the circuit's key. A key that needs a ceremony has none here, because the trial has no ceremony.
+    pub(super) key_digest: Option<String>,
+}
 
 /// Checks and prints the list.
 pub(super) async fn run(context: &Context, options: &Check) -> anyhow::Result<ExitCode> {
@@ -88,7 +92,9 @@ pub(super) async fn run(context: &Context, options: &Check) -> anyhow::Result<Ex
     spinner.finish_and_clear();
     let digest = host.component().to_string();
     let ok = findings.ok();
-    let document = json!({"ok": ok, "sha256": digest, "bytes": size, "steps": findings.0});
+    let document = json!({
+        "ok": ok, "sha256": digest, "bytes": size, "key_digest": findings.key_digest, "steps": findings.steps,
+    });
     print::result(context.output, &document, |_| {
         print::line(format_args!("component {digest}, {size} bytes"));
         findings.print();
@@ -188,6 +194,9 @@ pub(super) async fn steps(
         findings.warn(&lint);
     }
     let prepared = &made.prepared;
+    if prepared.report.contract.is_none() && prepared.report.setup.is_none() {
+        findings.key_digest = Some(prepared.key_digest.clone());
+    }
     match &prepared.report.contract {
         None => findings.take("keys", Ok(()), |()| {
             let (bytes, millis) = (prepared.proof_bytes, made.took.as_millis());
@@ -298,7 +307,7 @@ impl Findings {
         match answer {
             Ok(value) => {
                 let detail = detail(&value);
-                self.0.push(Finding {
+                self.steps.push(Finding {
                     step,
                     ok: true,
                     detail,
@@ -310,7 +319,7 @@ impl Findings {
             Err(Problem {
                 code, detail, path, ..
             }) => {
-                self.0.push(Finding {
+                self.steps.push(Finding {
                     step,
                     ok: false,
                     detail,
@@ -324,7 +333,7 @@ impl Findings {
 
     /// Notes what is odd and accepted.
     fn warn(&mut self, lint: &Lint) {
-        self.0.push(Finding {
+        self.steps.push(Finding {
             step: "lint",
             ok: true,
             detail: format!("{}: {}", lint.item, lint.detail),
@@ -335,17 +344,17 @@ impl Findings {
 
     /// Whether no step was refused.
     pub(super) fn ok(&self) -> bool {
-        self.0.iter().all(|finding| finding.ok)
+        self.steps.iter().all(|finding| finding.ok)
     }
 
     /// Whether contracts on Ethereum are to verify the plugin's proofs.
     pub(super) fn is_for_evm(&self) -> bool {
-        self.0.iter().any(|finding| finding.step == CONTRACT)
+        self.steps.iter().any(|finding| finding.step == CONTRACT)
     }
 
     /// The result in one line.
     pub(super) fn verdict(&self) -> &'static str {
-        match self.0.iter().find(|finding| !finding.ok) {
+        match self.steps.iter().find(|finding| !finding.ok) {
             None if self.is_for_evm() => {
                 "a node with default limits takes it, and a contract can verify its proofs"
             }
@@ -363,7 +372,7 @@ impl Findings {
 
     /// The refusal that ended the list, and what to do about it.
     pub(super) fn refusal(&self) -> String {
-        let refused = self.0.iter().find(|finding| !finding.ok);
+        let refused = self.steps.iter().find(|finding| !finding.ok);
         refused.map_or_else(
             String::new,
             |Finding {
@@ -399,7 +408,7 @@ impl Findings {
             detail,
             code,
             path,
-        } in &self.0
+        } in &self.steps
         {
             let word = match (*ok, code) {
                 (false, _) => "REFUSED",
@@ -418,7 +427,7 @@ impl Findings {
             print::line(format_args!("  {word:<8} {step:<12} {code}{detail}"));
         }
         let cure = |it: &Finding| print::cure(it.code.as_deref()?, &it.detail);
-        for cure in self.0.iter().filter_map(cure) {
+        for cure in self.steps.iter().filter_map(cure) {
             print::line(format_args!("           what to do: {cure}"));
         }
     }
@@ -451,7 +460,7 @@ mod tests {
             String::new()
         });
         assert!(!findings.ok());
-        let finding = findings.0.first().unwrap();
+        let finding = findings.steps.first().unwrap();
         assert_eq!(finding.code.as_deref(), Some("plugin.nondeterministic"));
         assert!(finding.detail.contains("different circuits"));
     }

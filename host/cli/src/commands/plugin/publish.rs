@@ -90,7 +90,9 @@ pub(super) async fn run(context: &Context, options: &Publish) -> anyhow::Result<
         let (name, version) = (&description.name, &description.version);
         let pushed = oci::push(to, artifact, name, version).await;
         let source = pushed.map_err(|error| error.context("could not push the plugin"))?;
-        let document = serde_json::json!({"name": name, "version": version, "source": source, "digest": digest});
+        let document = serde_json::json!({
+            "name": name, "version": version, "source": source, "digest": digest, "key_digest": findings.key_digest,
+        });
         return print::result(context.output, &document, |_| {
             print::remark(format_args!(
                 "pushed {name}@{version}; `aureole apply` installs it with this entry"

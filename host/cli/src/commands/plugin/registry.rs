@@ -200,7 +200,17 @@ pub(super) async fn send(
             plugin.label()
         ));
     }
-    print::result(context.output, &plugin, |plugin| {
+    let mut key_digest = None;
+    if let (Some(circuit), Output::Json) = (&plugin.default_circuit, context.output) {
+        // The upload has succeeded, whatever happens to this request.
+        let circuit = client.circuit(circuit, Duration::ZERO).await;
+        key_digest = circuit.ok().and_then(|circuit| circuit.key_digest);
+    }
+    let keyed = print::WithKey {
+        document: &plugin,
+        key_digest,
+    };
+    print::result(context.output, &keyed, |_| {
         let known = if new { "" } else { " (already uploaded)" };
         print::line(format_args!("{}{known}", plugin.label()));
         print::plugin(&aureole_client::rest::Plugin {

@@ -116,6 +116,8 @@ struct Bench {
     host: Host,
     schemas: Schemas,
     description: Description,
+    /// Of the default circuit, as `plugin check` gives it.
+    key_digest: Option<String>,
     circuits: BTreeMap<String, (Recording, Vec<Sample>)>,
     /// The positions of the impossible examples, by their circuit.
     impossible: BTreeMap<String, Vec<usize>>,
@@ -184,8 +186,9 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
     };
     let good = outcomes.iter().filter(|outcome| outcome.ok).count();
     let ok = good == outcomes.len();
-    let document =
-        json!({"ok": ok, "examples": outcomes, "key": key, "warnings": warnings, "audit": audit});
+    let document = json!({
+        "ok": ok, "examples": outcomes, "key": key, "key_digest": bench.key_digest, "warnings": warnings, "audit": audit,
+    });
     print::result(context.output, &document, |_| {
         for (position, outcome) in outcomes.iter().enumerate() {
             bench.print(position, outcome);
@@ -239,6 +242,7 @@ impl Bench {
             host,
             schemas,
             description,
+            key_digest: findings.key_digest,
             impossible: BTreeMap::new(),
             circuits: BTreeMap::new(),
             broken: BTreeMap::new(),

@@ -14,7 +14,7 @@ use aureole_verify::{
 };
 use aureole_worker_engine::together;
 
-use super::{BundleVerdict, NamedKey, UNKNOWN_GROUP, UNKNOWN_KEY};
+use super::{BundleVerdict, NamedKeys, UNKNOWN_GROUP, UNKNOWN_KEY};
 use crate::arguments::Verify;
 use crate::bundle::{Bundle, Kzg, VERIFYING_KEY, of_each_input};
 use crate::cache::{or_temporary, params_dir};
@@ -35,7 +35,7 @@ struct UserParameters {
 pub(super) fn judge(
     context: &Context,
     options: &Verify,
-    key: Option<NamedKey>,
+    keys: &NamedKeys,
 ) -> anyhow::Result<Vec<anyhow::Result<BundleVerdict>>> {
     let mut demands = Options::default();
     let has_scope = options.expect.iter().any(|it| it.name == "scope");
@@ -48,13 +48,13 @@ pub(super) fn judge(
     demands.max_work = Some(options.max_work);
     let mut recipient = Recipient {
         expect: options.expect.clone(),
+        one_of: options.one_of.clone(),
         log_keys: options.log_key.clone(),
         ..Recipient::default()
     };
-    match key {
-        Some(NamedKey::Digest(digest)) => recipient.key = Some(digest),
-        Some(NamedKey::File(file)) => demands.key_file = Some(*file),
-        None => {}
+    match keys {
+        NamedKeys::Files(files) => demands.key_files = Some(files.clone()),
+        _ => recipient.keys = keys.digests(),
     }
     let each = options.bundles.iter();
     Ok(each
@@ -91,12 +91,18 @@ fn judge_one(
         "circuit.bin has the digest {digest}, bundle.json says {}",
         bundle.manifest.circuit_digest.escape_debug()
     );
-    match &demands.key_file {
+    match &demands.key_files {
         // A folder's other files are compared by its own circuit, so that must be the key's.
-        Some(key) if bundle.file.is_none() => ensure!(
-            Digest::of(together::split(&bundle.circuit).1).to_string() == key.circuit_digest,
-            "the bundle's circuit is not the one of the key file"
-        ),
+        Some(keys) if bundle.file.is_none() => {
+            let circuit = Digest::of(together::split(&bundle.circuit).1).to_string();
+            let key = keys
+                .iter()
+                .find(|key| key.key_digest == bundle.manifest.key_digest);
+            ensure!(
+                key.is_none_or(|key| key.circuit_digest == circuit),
+                "the bundle's circuit is not the one of the key file"
+            );
+        }
         Some(_) => {}
         None => ensure!(
             !bundle.is_small(),
@@ -110,7 +116,7 @@ fn judge_one(
         has_stored_key: bundle.verifying_key.is_some(),
     };
     // A folder's stored key counts only if the user names its digest.
-    let may_read = recipient.key.is_some() && parameters.made_with.is_some();
+    let may_read = recipient.keys.is_some() && parameters.made_with.is_some();
     let stored = bundle.verifying_key.take().filter(|_| may_read);
     let unusable = || {
         format!(

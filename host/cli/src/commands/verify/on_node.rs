@@ -18,7 +18,7 @@ use aureole_verify::known_plugins;
 use aureole_worker_engine::together;
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 
-use super::{BundleVerdict, UNKNOWN_GROUP, UNKNOWN_KEY, check_key};
+use super::{BundleVerdict, UNKNOWN_GROUP, UNKNOWN_KEY};
 use crate::arguments::Verify;
 use crate::bundle::{Bundle, Manifest, of_each_input};
 use crate::commands::{Context, circuit};
@@ -36,12 +36,12 @@ type Circuits = BTreeMap<(String, Option<String>, Option<u32>), Circuit>;
 pub(super) async fn judge(
     context: &Context,
     options: &Verify,
-    key: Option<&str>,
+    keys: Option<&[String]>,
 ) -> anyhow::Result<Vec<anyhow::Result<BundleVerdict>>> {
     let client = context.client()?;
     let (mut circuits, mut claims, mut prepared) = (Circuits::new(), Claims::new(), Vec::new());
     for (place, path) in options.bundles.iter().enumerate() {
-        let one = of_bundle(prepare(context, options, key, path, &mut circuits).await)?;
+        let one = of_bundle(prepare(context, options, keys, path, &mut circuits).await)?;
         prepared.push(one.map(|(circuit, claim, known)| {
             claims.entry(circuit).or_default().push((place, claim));
             known
@@ -80,7 +80,7 @@ fn of_bundle<T>(result: anyhow::Result<T>) -> anyhow::Result<anyhow::Result<T>> 
 async fn prepare(
     context: &Context,
     options: &Verify,
-    key: Option<&str>,
+    keys: Option<&[String]>,
     path: &Path,
     circuits: &mut Circuits,
 ) -> anyhow::Result<(String, ProofClaim, BundleVerdict)> {
@@ -98,13 +98,25 @@ async fn prepare(
         }
     };
     check_circuit(circuit, name, &bundle)?;
-    check_key(&manifest.key_digest, key)?;
+    if let Some(keys) = keys {
+        let which = if keys.len() == 1 {
+            "the one"
+        } else {
+            "one of those"
+        };
+        let key = &manifest.key_digest;
+        ensure!(
+            keys.contains(key),
+            "the bundle's key is {key}, not {which} asked for"
+        );
+    }
     let claim = ProofClaim {
         public_inputs: public_inputs(manifest),
         proof: BASE64_STANDARD.encode(&bundle.proof),
     };
-    let has_unknown_key =
-        key.is_none() && !is_chosen(circuit, &bundle) && !is_named(context, options, circuit).await;
+    let has_unknown_key = keys.is_none()
+        && !is_chosen(circuit, &bundle)
+        && !is_named(context, options, circuit).await;
     let unknown = has_unknown_key
         .then(|| format!("{UNKNOWN_KEY}, or give the id of the node's circuit with --circuit"));
     let unknown = unknown

@@ -13,7 +13,18 @@ from typing import TYPE_CHECKING, Any, TypedDict
 
 from .. import types
 from .._document import Document, document
-from .._encode import Bytes, PublicInputs, Reference, claim, elements, given, identifier, plugin_path, segment
+from .._encode import (
+    Bytes,
+    PublicInputs,
+    Reference,
+    alternatives,
+    claim,
+    elements,
+    given,
+    identifier,
+    plugin_path,
+    segment,
+)
 from ..errors import AureoleError, BadResponse, TaskFailed, TaskUnfinished
 from .requests import FINAL, POLL_MIN, AsyncRequests, Following
 from .transport import read_file, sleep
@@ -365,16 +376,26 @@ class AsyncAureole(AsyncRequests):
         *,
         circuit: Reference | None = None,
         key: str | None = None,
+        keys: Iterable[str] | None = None,
+        key_name: str | None = None,
         public_inputs: PublicInputs | None = None,
+        one_of: Mapping[str, Iterable[Any]] | None = None,
     ) -> types.FileVerdict:
         """Verifies a proof file, given as its bytes, its text or its parsed JSON. Name the `circuit` that you
-        expect, or the digest of its `key`. `public_inputs` are values that the proof must have. The verdict
-        is true only if the proof is valid, and then has all `public_inputs`."""
+        expect, the digest of its `key`, several digests as `keys`, or a published `key_name`. `public_inputs`
+        are values that the proof must have. `one_of` lists the values of which a public input must have one.
+        An empty list is an error. The verdict is true only if the proof is valid, and then has all
+        `public_inputs` and the `key_digest` that matched."""
+        if isinstance(keys, str):
+            raise TypeError("`keys` is a list of digests: give one digest as `key`")
         body = given(
             file=file if isinstance(file, (str, Mapping)) else bytes(file).decode(errors="replace"),
             circuit=None if circuit is None else identifier(circuit),
             key=key,
+            keys=None if keys is None else list(keys),
+            key_name=key_name,
             public_inputs=elements(public_inputs or {}),
+            one_of=alternatives(one_of) if one_of else None,
         )
         path = "/proofs/verify:file"
         return await self._json(types.FileVerdict, "POST", path, body=body, patience=WORK_MAX)

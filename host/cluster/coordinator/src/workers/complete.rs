@@ -189,8 +189,16 @@ impl Inner {
     ) -> Result<v1::CompleteReply, ProposeError> {
         let inner = Arc::clone(self);
         let proposed = async move {
+            let prepared = prepared_circuit(&reported.completion).copied();
             let reply = inner.propose_completion(reported, acceptance).await;
             drop(turn);
+            // A key that was revoked since the check could not find this circuit, which was not ready yet.
+            if let Some(facts) = prepared.filter(|_| reply.is_ok())
+                && let Err(problem) = inner.revoke_if_twin(&facts).await
+            {
+                tracing::error!(key = %facts.key_digest, detail = problem.detail,
+                    "could not compare a new key with the revoked ones; repeat the newest revocations");
+            }
             reply
         };
         let decided = tokio::spawn(proposed.in_current_span()).await;
@@ -377,13 +385,10 @@ impl Inner {
         self.check_blobs(&reported.completion).await?;
         let confirmation = self.confirm(reported).await?;
         if let Confirmation::Enough = confirmation
-            && let Completion::PluginInspected {
-                default_circuit: Some(facts),
-                ..
-            }
-            | Completion::CircuitPrepared(facts) = &reported.completion
+            && let Some(facts) = prepared_circuit(&reported.completion)
         {
             self.check_key(facts).await?;
+            self.revoke_if_twin(facts).await?;
         }
         Ok(confirmation)
     }
@@ -452,6 +457,17 @@ fn look(state: &State, reported: &Reported) -> Result<Precheck, Refusal> {
     }
 }
 
+/// Returns the circuit whose key a result brings.
+const fn prepared_circuit(completion: &Completion) -> Option<&CircuitFacts> {
+    match completion {
+        Completion::PluginInspected {
+            default_circuit, ..
+        } => default_circuit.as_ref(),
+        Completion::CircuitPrepared(facts) => Some(facts),
+        Completion::Proved { .. } => None,
+    }
+}
+
 /// Returns the blobs that a result without a proof names.
 fn blobs(completion: &Completion) -> Vec<(&'static str, Digest)> {
     let of_circuit =
@@ -474,7 +490,7 @@ fn blobs(completion: &Completion) -> Vec<(&'static str, Digest)> {
 }
 
 /// The blobs that the verifier reads for a circuit.
-const fn stored(facts: &CircuitFacts) -> [Digest; 2] {
+pub(super) const fn stored(facts: &CircuitFacts) -> [Digest; 2] {
     [facts.circuit_digest, facts.report]
 }
 

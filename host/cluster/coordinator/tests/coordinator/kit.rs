@@ -93,6 +93,7 @@ impl Verifier for Script {
         assert_eq!(circuit, facts().circuit_digest);
         Ok(CircuitKey {
             digest: facts().key_digest,
+            halo2: facts().key_digest,
             proof_bytes: facts().proof_bytes,
         })
     }

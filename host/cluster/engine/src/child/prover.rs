@@ -392,6 +392,7 @@ impl Prover {
             circuit_digest: hex::encode(circuit.key.0),
             key_digest: facts.key_digest.to_string(),
             pinned_sha256: hex::encode(facts.pinned_sha256),
+            accumulator: circuit.circuit().accumulator.map(|declared| declared.cells),
             k: circuit.circuit().k,
             two_phases: circuit.circuit().phases().has_second(),
             proof_bytes: proof_bytes.try_into().map_err(too_long)?,

@@ -56,11 +56,17 @@ const WHOLE_BODY: &str = "aureole.v1.SharePluginRequest.sharing";
 /// The list that means everything if it is empty. In REST, such a list is left out.
 const EMPTY_MEANS_ALL: &str = "aureole.v1.CreateWebhookRequest.events";
 
+/// The list of keys that is left out if it is empty. The request must then name its key in another way.
+const EMPTY_MEANS_ABSENT: &str = "aureole.v1.VerifyFileRequest.keys";
+
 /// The only enum whose names have a dot in REST: `task.done`.
 const DOTTED: &str = "WebhookEvent";
 
 /// The message for the field elements of a public input. REST has one text or a list of texts.
 const ELEMENTS: &str = "Elements";
+
+/// The message for a list of such values in a map. REST has the list itself.
+const ALTERNATIVES: &str = "Alternatives";
 
 /// The messages and methods of the public API.
 static API: LazyLock<DescriptorPool> = LazyLock::new(|| {
@@ -106,7 +112,7 @@ pub(super) fn take(message: &mut DynamicMessage, field: &FieldDescriptor) -> Opt
     let value = message.take_field(field);
     let may_be_absent = match field.full_name() {
         WHOLE_BODY => false,
-        EMPTY_MEANS_ALL => true,
+        EMPTY_MEANS_ALL | EMPTY_MEANS_ABSENT => true,
         _ => field.supports_presence(),
     };
     value.or_else(|| (!may_be_absent).then(|| Value::default_value_for_field(field)))
@@ -208,7 +214,7 @@ fn object(mut message: DynamicMessage, meter: &Meter) -> Result<Json, Problem> {
             return Err(Problem::new(request::BATCH, detail));
         }
         let value = json(&field, value, meter)?;
-        if kind.name() == ELEMENTS {
+        if [ELEMENTS, ALTERNATIVES].contains(&kind.name()) {
             return Ok(value);
         }
         object.insert(name(&field).to_owned(), value);

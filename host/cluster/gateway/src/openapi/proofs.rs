@@ -57,7 +57,7 @@ pub(super) fn operations() -> Vec<Operation> {
     let file = Operation::new(TAG, "verifyProofFile", Method::POST, "/api/v1/proofs/verify:file")
         .says(
             "Verifies a proof file",
-            "Verifies the file's proof under the circuit or key that the request names, and returns its \
+            "Verifies the file's proof under the circuit or a key that the request names, and returns its \
              public inputs. A proof for another key or other public inputs gives 200 with `valid: false`.",
         )
         .takes::<VerifyFileRequest>("The file, and what the caller expects of it.")

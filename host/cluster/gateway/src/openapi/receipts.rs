@@ -1,7 +1,7 @@
 //! OpenAPI operations for receipts, the log of proofs and verifying keys.
 
 use aureole_api::{
-    codes::{Code, log, quota, request, task, verifying_key},
+    codes::{Code, log, node, quota, request, task, verifying_key},
     rest::{
         CircuitKey, LogProof, RevocationRequest, VerifyingKey, VerifyingKeyList,
         VerifyingKeyRequest,
@@ -200,10 +200,11 @@ fn of_circuits() -> [Operation; 2] {
         .says(
             "Revokes a circuit's key",
             "This is permanent: all proofs under the key become invalid, and tasks that wait for \
-             such a proof fail. Revoking it again is allowed and keeps the first reason.",
+             such a proof fail. It also covers circuits with the same halo2 key, including later ones. \
+             Revoking it again is allowed and keeps the first reason.",
         )
         .takes::<RevocationRequest>("The reason.")
         .answers::<CircuitKey>(200, &[], "The revoked key.")
-        .refuses([verifying_key::REASON]),
+        .refuses([verifying_key::REASON, node::VERIFIER_FAILED]),
     ]
 }

@@ -1,5 +1,6 @@
 //! Verifies one proof, a batch or a proof file, and serves a task's proof file.
 
+mod accepted;
 mod sent_file;
 
 use std::collections::BTreeMap;
@@ -88,7 +89,7 @@ pub(super) async fn verify_batch(
     Ok(Json(VerifyBatchReport { valid, verdicts }).into_response())
 }
 
-/// Verifies a proof file under the circuit or key that the caller expects.
+/// Verifies a proof file under the circuit or one of the keys that the caller expects.
 pub(super) async fn verify_file(
     State(shared): State<Shared>,
     caller: Caller,
@@ -96,8 +97,8 @@ pub(super) async fn verify_file(
     request: Request,
 ) -> Answer {
     let body = read_json(&shared, request).await?;
-    let (verb, _reservation) = convert(body, sent_file::parse).await?;
-    Ok(Json(shared.perform(&caller, verb).await?).into_response())
+    let (sent, _reservation) = convert(body, sent_file::parse).await?;
+    Ok(Json(sent.verify(&shared, &caller).await?).into_response())
 }
 
 /// Makes a verb of a body, on a blocking thread if that is large. The verb's memory stays reserved until the second

@@ -1191,6 +1191,7 @@ fn circuit_key(circuit: CircuitId, reason: Option<String>) -> CircuitKey {
         url: format!("/api/v1/circuits/{circuit}/ir"),
         proof_bytes: PROOF.len() as u64,
         names: vec!["votes@1".to_owned()],
+        also_revoked: Vec::new(),
         revoked: reason.map(|reason| Revocation {
             key_digest,
             reason,

@@ -13,6 +13,10 @@ use crate::{
     TaskId, TaskKind, TaskState, TenantId, VerifyingKeyVersion, codes,
 };
 
+/// From this level on, a key can be revoked before its circuit is ready. The leader does that for a new circuit with
+/// the halo2 key of a revoked one, so that no task or name ever gets it.
+const EARLY_REVOCATION_LEVEL: u32 = 14;
+
 /// Makes a ready circuit's key the current one under one of the tenant's names. This is how a key
 /// is rotated: earlier keys stay, and proofs under them still verify.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -102,8 +106,10 @@ impl RevokeVerifyingKey {
         }
         let has_key = |state: &CircuitState| matches!(state, CircuitState::Ready(facts) if facts.key_digest == *key);
         let circuit = state.circuits_with_key(*key).next();
-        let Some(concerned) = circuit.map(|circuit| circuit.tenant.clone()) else {
-            return Err(Refusal::UnknownVerifyingKey(*key));
+        let concerned = match circuit {
+            Some(circuit) => circuit.tenant.clone(),
+            None if state.level() >= EARLY_REVOCATION_LEVEL => TenantId::default(),
+            None => return Err(Refusal::UnknownVerifyingKey(*key)),
         };
         let (bytes, max) = (self.reason.len() as u64, REASON_BYTES_MAX as u64);
         within("bytes of a reason", bytes, max)?;

@@ -1,6 +1,6 @@
 //! Keys: published under names, rotated with overlap, revoked for good.
 
-use aureole_ledger::commands::{PublishVerifyingKey, RevokeVerifyingKey};
+use aureole_ledger::commands::{PublishVerifyingKey, RaiseLevel, RevokeVerifyingKey};
 use aureole_ledger::limits::{REASON_BYTES_MAX, VERIFYING_KEY_NAMES_OF_TENANT_MAX};
 use aureole_ledger::{
     CircuitId, Command, Completion, Outcome, Refusal, State, TaskPhase, TenantId, codes,
@@ -207,5 +207,23 @@ fn a_circuit_prepared_with_a_revoked_key_fails_its_waiting_tasks() {
     let attempt = ledger.lease(203, "preparer");
     ledger.complete(attempt, "preparer", Completion::CircuitPrepared(facts("a")));
     let problem = ledger.task(task_id(1)).problem().unwrap().clone();
+    assert_eq!(problem.code, codes::VERIFYING_KEY_REVOKED);
+}
+
+#[test]
+fn from_level_14_a_key_can_be_revoked_before_its_circuit_is_ready() {
+    let (mut ledger, _) = Ledger::with_circuit();
+    let command = ledger.circuit_command("component", "other", 202);
+    let _ = ledger.apply(&command);
+    let twin = CircuitId::of(&digest("component"), &digest("other"));
+    let command = ledger.submit_command(twin, 1);
+    let _ = ledger.apply(&command);
+    let attempt = ledger.lease(202, "preparer");
+    let _ = ledger.apply(&RaiseLevel { level: 13 }.into());
+    assert_eq!(ledger.refusal(&revoke("b")).code(), "verifying_key.unknown");
+    let _ = ledger.apply(&RaiseLevel { level: 14 }.into());
+    let _ = ledger.apply(&revoke("b"));
+    ledger.complete(attempt, "preparer", Completion::CircuitPrepared(facts("b")));
+    let problem = ledger.task(task_id(1)).problem().unwrap();
     assert_eq!(problem.code, codes::VERIFYING_KEY_REVOKED);
 }

@@ -17,7 +17,7 @@ fn key_of(file: &ProofFile) -> Result<KeyFile, Error> {
 
 fn judge(file: &ProofFile, key: &KeyFile) -> Result<Verdict, Error> {
     let mut options = Options::default();
-    options.key_file = Some(key.clone());
+    options.key_files = Some(vec![key.clone()]);
     verify_with(file, &Recipient::default(), &options, &Computed)
 }
 
@@ -114,4 +114,26 @@ fn a_key_file_whose_parts_do_not_give_its_digest_and_ceremony_is_refused() {
         );
     }
     assert!(matches!(key_of(&vector("forgeable")), Err(Error::Key(_))));
+}
+
+#[test]
+fn a_proof_passes_under_any_of_several_key_files_and_under_none_of_an_empty_list() {
+    if !has_high_degrees() {
+        return;
+    }
+    let names = ["preimage-evm", "look-alike-preimage-evm"];
+    let mut options = Options::default();
+    options.key_files = Some(names.map(|name| key_of(&vector(name)).unwrap()).into());
+    let anybody = Recipient::default();
+    for file in names.map(small) {
+        let verdict = verify_with(&file, &anybody, &options, &Computed).unwrap();
+        assert!(verdict.holds());
+        assert_eq!(verdict.key_digest, file.key_digest);
+    }
+    options.key_files = Some(Vec::new());
+    let error = verify_with(&vector("preimage-evm"), &anybody, &options, &Computed).unwrap_err();
+    assert!(
+        error.to_string().contains("list of keys is empty"),
+        "{error}"
+    );
 }

@@ -10,6 +10,7 @@ mod bundled;
 mod demands;
 mod files;
 mod key_files;
+mod lists;
 mod verdicts;
 
 use std::path::{Path, PathBuf};

@@ -1,19 +1,29 @@
-//! Reads a request with a proof file. The node has its own copy of the circuit, so most of the file is skipped.
+//! Answers a request with a proof file. The node has its own copy of the circuit, so most of the file is skipped.
 
 use std::collections::BTreeMap;
 
-use aureole_api::codes::{proof, request};
-use aureole_api::{Problem, rest::VerifyFileRequest};
-use aureole_verbs::{Claim, Expected, VerifyFile};
+use aureole_api::rest::{FileVerdict, VerifyFileRequest};
+use aureole_api::{Problem, codes::proof};
+use aureole_ledger::Digest;
+use aureole_verbs::{Claim, VerifyFile};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{admit_values, circuit, decoded, element, elements, value_count};
-use crate::{budget::Reservation, json::Meter};
+use super::accepted::{AcceptedKeys, AcceptedValues, KEY_FORM};
+use super::{admit_values, decoded, element, elements, value_count};
+use crate::{Caller, budget::Reservation, json::Meter, shared::Shared};
 
 const FORMAT: &str = "aureole-proof/1";
 
-const KEY_FORM: &str = "a key's digest has 64 lower-case hex digits";
+/// A file's proof, and what the caller expects of it.
+pub(super) struct SentFile {
+    keys: AcceptedKeys,
+    values: AcceptedValues,
+    expected_inputs: BTreeMap<String, Vec<[u8; 32]>>,
+    file_key: Digest,
+    file_inputs: Option<u32>,
+    claim: Claim,
+}
 
 /// The members that a node reads.
 #[derive(Deserialize)]
@@ -35,17 +45,9 @@ struct PublicInput {
 pub(super) fn parse(
     asked: VerifyFileRequest,
     reservation: &Reservation,
-) -> Result<VerifyFile, Problem> {
-    let expected_key = asked.key.as_deref().map(str::parse).transpose();
-    let expected_key = expected_key.map_err(|_| Problem::new(request::ID, KEY_FORM).at("/key"))?;
-    let expected = match (&asked.circuit, expected_key) {
-        (Some(id), _) => Expected::Circuit(circuit(id)?),
-        (None, Some(key)) => Expected::Key(key),
-        (None, None) => {
-            let detail = "give the `circuit` or the `key` that you expect: a proof file cannot choose its own key";
-            return Err(Problem::new(proof::EXPECTED_KEY, detail));
-        }
-    };
+) -> Result<SentFile, Problem> {
+    let keys = AcceptedKeys::read(&asked)?;
+    let values = AcceptedValues::read(&asked.one_of, reservation)?;
     let file: serde_json::Result<File> = match asked.file {
         Value::String(text) => {
             // Each value of the file but its first follows a comma.
@@ -79,9 +81,9 @@ pub(super) fn parse(
             return Err(refuse("an earlier public input has the same name"));
         }
     }
-    Ok(VerifyFile {
-        expected,
-        expected_key,
+    Ok(SentFile {
+        keys,
+        values,
         expected_inputs: elements(&asked.public_inputs, "")?,
         file_key: file
             .key_digest
@@ -93,6 +95,48 @@ pub(super) fn parse(
             proof: decoded(&file.proof, "/file")?,
         },
     })
+}
+
+impl SentFile {
+    pub(super) async fn verify(
+        self,
+        shared: &Shared,
+        caller: &Caller,
+    ) -> Result<FileVerdict, Problem> {
+        let inputs = self.file_inputs.unwrap_or(1);
+        let chosen = match self
+            .keys
+            .choose(shared, caller, self.file_key, inputs)
+            .await?
+        {
+            Ok(chosen) => chosen,
+            Err(reason) => {
+                let mut verdict = FileVerdict::default();
+                verdict.reason = Some(reason);
+                return Ok(verdict);
+            }
+        };
+        let compared = self.values.compare(&self.claim, inputs);
+        let verb = VerifyFile {
+            expected: chosen.expected,
+            expected_key: chosen.key,
+            expected_inputs: self.expected_inputs,
+            file_key: self.file_key,
+            file_inputs: self.file_inputs,
+            claim: self.claim,
+        };
+        let mut verdict = shared.perform(caller, verb).await?;
+        verdict.key_version = chosen.version;
+        // Only a valid proof has the circuit's names and lengths, so only then is a misfit the caller's error.
+        if verdict.valid
+            && let Some(reason) = compared?
+        {
+            verdict.valid = false;
+            verdict.reason = Some(reason);
+            verdict.public_inputs.clear();
+        }
+        Ok(verdict)
+    }
 }
 
 fn malformed(member: &str, detail: &str) -> Problem {
