@@ -24,3 +24,4 @@ mod released;
 mod stack;
 mod system;
 mod versions;
+mod workflow;

@@ -12,6 +12,7 @@ pub(crate) mod inspect;
 pub(crate) mod key;
 pub(crate) mod layout;
 pub(crate) mod new;
+mod pin;
 pub(crate) mod prove;
 pub(crate) mod publish;
 pub(super) mod registry;

@@ -10,6 +10,7 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::pin::{self, Outcome, PinOptions};
 use super::source::Source;
 use super::{accumulator, examples};
 use crate::commands::{Context, read_json};
@@ -41,6 +42,8 @@ pub(crate) struct Check {
         value_parser = clap::value_parser!(u32).range(4..=i64::from(K_MAX))
     )]
     k_max: u32,
+    #[command(flatten)]
+    pin: PinOptions,
 }
 
 /// The step that is listed only if no input can be proved.
@@ -51,6 +54,9 @@ const LAYOUTS: &str = "layouts";
 
 /// The step that only plugins for Ethereum have.
 const CONTRACT: &str = "contract";
+
+/// The step that is listed only with `--pinned`.
+const PIN: &str = "pin";
 
 /// What one step came to.
 #[derive(Debug, Serialize)]
@@ -70,10 +76,13 @@ pub(super) struct Findings {
     steps: Vec<Finding>,
     /// The digest of the circuit's key. A key that needs a ceremony has none here, because the trial has no ceremony.
     pub(super) key_digest: Option<String>,
+    /// The line that pins the circuit's key in a file.
+    pin: Option<String>,
 }
 
 /// Checks and prints the list.
 pub(super) async fn run(context: &Context, options: &Check) -> anyhow::Result<ExitCode> {
+    let pin = options.pin.read()?;
     let bytes = options.source.component()?;
     let params = options.params.as_deref().map(read_json).transpose()?;
     let size = bytes.len();
@@ -90,6 +99,10 @@ pub(super) async fn run(context: &Context, options: &Check) -> anyhow::Result<Ex
         findings.take(LAYOUTS, Err(problem), |()| String::new());
     }
     spinner.finish_and_clear();
+    if let Some(pin) = pin.filter(|_| findings.ok()) {
+        let outcome = pin.apply(findings.pin.as_deref())?;
+        findings.note_pin(outcome);
+    }
     let digest = host.component().to_string();
     let ok = findings.ok();
     let document = json!({
@@ -197,6 +210,8 @@ pub(super) async fn steps(
     if prepared.report.contract.is_none() && prepared.report.setup.is_none() {
         findings.key_digest = Some(prepared.key_digest.clone());
     }
+    let by_circuit = || format!("{}{}", pin::CIRCUIT, made.recording.circuit.digest());
+    findings.pin = Some(findings.key_digest.clone().unwrap_or_else(by_circuit));
     match &prepared.report.contract {
         None => findings.take("keys", Ok(()), |()| {
             let (bytes, millis) = (prepared.proof_bytes, made.took.as_millis());
@@ -342,6 +357,20 @@ impl Findings {
         });
     }
 
+    fn note_pin(&mut self, outcome: Outcome) {
+        let (ok, detail) = match outcome {
+            Outcome::Holds(detail) => (true, detail),
+            Outcome::Differs(detail) => (false, detail),
+        };
+        self.steps.push(Finding {
+            step: PIN,
+            ok,
+            detail,
+            code: None,
+            path: None,
+        });
+    }
+
     /// Whether no step was refused.
     pub(super) fn ok(&self) -> bool {
         self.steps.iter().all(|finding| finding.ok)
@@ -365,6 +394,9 @@ impl Findings {
             }
             Some(finding) if finding.step == LAYOUTS => {
                 "a node takes it, but its key is that of another circuit"
+            }
+            Some(finding) if finding.step == PIN => {
+                "a node takes it, but its key is not the pinned one"
             }
             Some(_) => "a node with default limits refuses it",
         }

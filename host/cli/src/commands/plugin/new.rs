@@ -4,6 +4,7 @@
 mod field;
 mod from;
 mod port;
+mod workflow;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -216,12 +217,13 @@ pub(super) fn run(context: &Context, options: New) -> anyhow::Result<()> {
         folder.display()
     );
     let around = workspace_around(&folder);
-    let files = match (&from, chain) {
+    let mut files = match (&from, chain) {
         (Some(Origin::FirstParty(original)), _) => original.files(&FILES),
         (Some(Origin::Crate(_)), _) => port::files(&FILES),
         (None, Some(Chain::Evm)) => FILES.map(|(path, text)| (path, for_evm(text))).into(),
         (None, None) => FILES.map(|(path, text)| (path, text.to_owned())).into(),
     };
+    files.extend(workflow::files(from.as_ref(), chain));
     write(&folder, &name, &files, checkout.as_deref())?;
     // It has a workspace of its own, which one around it must not claim.
     let claimed_by = around.filter(|root| Workspace::open(root).is_err());
