@@ -408,6 +408,24 @@ const STORIES = {
     assert.match(file.suggestedFilename(), /^proof-[0-9a-f]{16}\.json$/);
   },
 
+  async records() {
+    const order = "<img src=x onerror=alert(1)> &state=failed";
+    const input = { value: 30, lo: 1, hi: 100, blinding: "7" };
+    const other = await api("POST", "tasks", { plugin: "range", input, labels: { order: "8" } });
+    const task = await api("POST", "tasks", { plugin: "range", input, labels: { order } });
+    await logIn(`#/tasks/${task.id}`);
+    await page.getByRole("link", { name: `order=${order}` }).click();
+    await page.getByTitle(task.id).waitFor();
+    assert.deepEqual(await values("Label"), [`order=${order}`]);
+    assert.equal(await page.getByTitle(other.id).count(), 0);
+    await page.getByTitle(task.id).click();
+    await press("Erase");
+    await press("Erase the task");
+    await sees("were erased");
+    await lacks("onerror");
+    await lacks("What was proved");
+  },
+
   async lists() {
     // The page asks for one task at a time, as if the list were long.
     await page.route(/v1\/tasks\?/, (/** @type {{ continue(changes: object): void, request(): { url(): string } }} */ route) =>

@@ -13,6 +13,7 @@ mod explain;
 #[cfg(feature = "schema")]
 mod form;
 mod health;
+mod label;
 mod log;
 mod overview;
 mod plugin;
@@ -44,6 +45,7 @@ pub use circuit::{
 };
 pub use explain::{Estimate, Explanation, TaskEvent, Wait};
 pub use health::{Check, Health, Live};
+pub use label::{LABELS_BYTES_MAX, LABELS_MAX, Labels, check_labels, split_label};
 pub use log::{LogProof, TaskReceipt};
 pub use overview::{
     ClusterMember, ClusterStanding, OVERVIEW_TENANTS_MAX, Overview, TaskCounts, TenantLoad,

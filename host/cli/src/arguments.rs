@@ -27,7 +27,7 @@ pub(crate) use cluster::{
 };
 pub(crate) use plugin::Plugin;
 pub(crate) use receipts::{Receipts, VerifyingKey, Worker};
-pub(crate) use task::{List, Order, PastTime, Submit, Task};
+pub(crate) use task::{List, Order, PastTime, Submit, Task, labels};
 pub(crate) use webhook::Webhook;
 
 /// The address of a node with the default configuration.
@@ -418,6 +418,9 @@ pub(crate) struct Prove {
     /// an instant such as 2026-01-31T12:00:00Z
     #[arg(long, value_name = "TIME", conflicts_with = "local", value_parser = deadline)]
     pub(crate) deadline: Option<Deadline>,
+    /// Your own reference on the task, such as order=7; may be given up to 8 times
+    #[arg(long, value_name = "NAME=VALUE", conflicts_with = "local", value_parser = task::label)]
+    pub(crate) label: Vec<String>,
 }
 
 /// The deadline of a task.

@@ -289,6 +289,10 @@ pub(crate) fn task(task: &rest::Task, statement: &[String]) {
     fact("circuit", task.circuit.as_deref());
     fact("submitted", Some(task.submitted_at));
     fact("deadline", task.deadline);
+    fact("erased", task.erased_at);
+    for (name, value) in &task.labels {
+        fact("label", Some(foreign(format_args!("{name}={value}"))));
+    }
     fact("stage", task.stage);
     fact("attempts", Some(task.attempts.len()));
     if let Some(timings) = &task.timings_ms {
@@ -366,12 +370,16 @@ pub(crate) fn explanation(told: &rest::Explanation) {
 /// Tasks of a page, a line each.
 pub(crate) fn tasks(page: &rest::TaskPage) {
     for task in &page.tasks {
+        let labels = task.labels.iter();
+        let labels = labels.map(|(name, value)| foreign(format_args!("  {name}={value}")));
+        let erased = task.erased_at.map(|_| "  (erased)".to_owned());
         say!(
-            "{}  {}  {:<9}  {}",
+            "{}  {}  {:<9}  {}{}",
             task.id,
             task.submitted_at,
             task.state,
-            task.plugin.as_deref().unwrap_or_default()
+            task.plugin.as_deref().unwrap_or_default(),
+            String::from_iter(labels.chain(erased))
         );
     }
 }

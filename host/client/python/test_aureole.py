@@ -287,6 +287,18 @@ class Proving(unittest.TestCase):
         acts = [act["act"] for act in self.node.audit()["acts"] if act["tenant"] == name]
         self.assertEqual(set(acts), {"tenant_put", "key_created", "key_revoked"})
 
+    def test_a_task_is_found_by_its_label_has_the_public_inputs_of_its_check_and_is_erased(self):
+        order = secrets.token_hex(8) + " & = +ü"
+        task = self.node.prove("merkle", INPUT, labels={"order": order})
+        self.assertEqual(task.labels, {"order": order})
+        self.assertEqual(self.node.check(task.circuit, INPUT).public_inputs, task.public_inputs)
+        self.assertEqual([each.id for each in self.node.all_tasks(label="order=" + order)], [task.id])
+        self.assertIsNotNone(self.node.erase(task).erased_at)
+        self.assertEqual(list(self.node.all_tasks(label="order=" + order)), [])
+        with self.assertRaises(AureoleError) as refused:
+            self.node.proof(task)
+        self.assertEqual(refused.exception.code, "task.erased")
+
     def test_the_node_and_its_workers_are_well(self):
         self.assertTrue(self.node.live())
         self.assertTrue(self.node.ready()["ready"])

@@ -65,6 +65,10 @@ impl Client {
     /// not have the expected digest; see [`Error`] for the rest.
     pub async fn bundle(&self, task: &str) -> Result<Bundle, Error> {
         let task = self.task(task, Duration::ZERO).await?;
+        if task.erased_at.is_some() {
+            // The node's refusal has the code `task.erased`, which callers get for the proof too.
+            self.proof(&task.id).await?;
+        }
         let (Some(proof), Some(circuit)) = (&task.proof, &task.circuit) else {
             return Err(Error::NoProof {
                 task: task.id.clone(),

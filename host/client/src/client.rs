@@ -290,6 +290,17 @@ impl Client {
             .document()
     }
 
+    /// Erases the proof, public inputs and labels of a finished task for good. Returns what remains.
+    pub async fn erase(&self, id: &str) -> Result<Task, Error> {
+        let request = self
+            .http
+            .request(Method::POST, &path(&["tasks", id, "erase"]));
+        self.http
+            .send(request, Duration::ZERO, Idempotency::Idempotent)
+            .await?
+            .document()
+    }
+
     /// Returns the bytes of a task's proof without checking their digest; [`Client::bundle`] checks
     /// it.
     pub async fn proof(&self, id: &str) -> Result<Bytes, Error> {

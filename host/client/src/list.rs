@@ -18,6 +18,8 @@ pub struct TaskQuery {
     pub circuit: Option<String>,
     /// Only tasks that failed with this code.
     pub code: Option<String>,
+    /// Only tasks with this label, as `name=value`.
+    pub label: Option<String>,
     /// Only tasks of this tenant; for administrators.
     pub tenant: Option<String>,
     /// Only tasks submitted at this time or later.
@@ -40,8 +42,8 @@ pub enum Sort {
     Newest,
     /// The oldest first.
     Oldest,
-    /// Last ended first, without unfinished tasks. Not together with a state, plugin, circuit, code
-    /// or times.
+    /// Last ended first, without unfinished and erased tasks. Not together with a state, plugin,
+    /// circuit, code, label or times.
     Ended,
 }
 
@@ -125,6 +127,7 @@ impl TaskQuery {
             ("plugin", self.plugin.clone()),
             ("circuit", self.circuit.clone()),
             ("code", self.code.clone()),
+            ("label", self.label.clone()),
             ("tenant", self.tenant.clone()),
             ("since", self.since.map(|since| since.to_string())),
             ("until", self.until.map(|until| until.to_string())),

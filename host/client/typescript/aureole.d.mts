@@ -189,7 +189,7 @@ export class Aureole {
   drawing(circuit: string | Circuit): Promise<Drawing>;
   /** A task's `proof.calldata` is what to call this contract with. */
   contract(circuit: string | Circuit): Promise<Contract>;
-  /** Checks whether an input satisfies a circuit, without creating a task. */
+  /** Checks whether an input satisfies a circuit, without creating a task. If it does, the report has its public inputs. */
   check(circuit: string | Circuit, input: Sent, options?: { reveal?: boolean } & Abortable): Promise<CheckReport>;
   circuitKey(circuit: string | Circuit): Promise<CircuitKey>;
   verifyingKeys(): Promise<VerifyingKeyList>;
@@ -229,6 +229,8 @@ export class Aureole {
     options?: Following & Omit<TogetherRequest, "plugin" | "circuit" | "inputs"> & { idempotencyKey?: string },
   ): Promise<Task>;
   cancel(task: string | Task): Promise<Task>;
+  /** Erases the proof, public inputs and labels of a finished task for good. Returns what remains. */
+  erase(task: string | Task): Promise<Task>;
   explain(task: string | Task): Promise<Explanation>;
   /** The proof of a finished task. The client checks its digest. Throws `TaskUnfinished` if the task continues. */
   proof(task: string | Task): Promise<Uint8Array>;

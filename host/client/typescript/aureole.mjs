@@ -4,7 +4,7 @@
  * No dependencies, no build step: `fetch` and Web Crypto, as Node 20, Deno, Bun and
  * browsers have them. `aureole.d.mts` has the types. Errors are thrown as `AureoleError` with a stable code.
  *
- * The client retries only calls that are safe to repeat: reads, registrations and cancels, and submissions,
+ * The client retries only calls that are safe to repeat: reads, registrations, cancels, erasures, and submissions,
  * because each has an idempotency key.
  */
 
@@ -32,7 +32,7 @@ export {
 
 /** The timeout of calls that do long work before they answer. */
 const WORK_MAX = 60_000;
-const PROVE_OPTIONS = ["params", "circuit", "priority", "deadline", "idempotencyKey", "within"];
+const PROVE_OPTIONS = ["params", "circuit", "priority", "deadline", "labels", "idempotencyKey", "within"];
 
 /** A client of one node. */
 export class Aureole {
@@ -228,6 +228,10 @@ export class Aureole {
     return this.#http.json("DELETE", `/tasks/${quoted(task)}`);
   }
 
+  async erase(task) {
+    return this.#http.json("POST", `/tasks/${quoted(task)}/erase`);
+  }
+
   async explain(task) {
     return this.#http.json("GET", `/tasks/${quoted(task)}/explain`);
   }
@@ -238,8 +242,9 @@ export class Aureole {
 
   async proof(task) {
     const found = await this.task(task);
-    if (!found.proof && hasEnded(found)) throw new TaskFailed(found);
-    if (!found.proof) {
+    // The node refuses an erased task's proof with `task.erased`.
+    if (!found.proof && !found.erased_at) {
+      if (hasEnded(found)) throw new TaskFailed(found);
       const message = `the task ${found.id} is ${found.state} and has no proof yet: call wait first`;
       throw new TaskUnfinished(message, { taskId: found.id, task: found });
     }

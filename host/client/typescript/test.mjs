@@ -273,6 +273,18 @@ test("tenants, keys and quotas are administered", async () => {
   assert.deepEqual(new Set(acts), new Set(["tenant_put", "key_created", "key_revoked"]));
 });
 
+test("a task is found by its label, has the public inputs of its check, and is erased", async () => {
+  const order = `${crypto.randomUUID()} & = +ü`;
+  const task = await node.prove("merkle", INPUT, { labels: { order } });
+  assert.deepEqual(task.labels, { order });
+  assert.deepEqual((await node.check(task.circuit, INPUT)).public_inputs, task.public_inputs);
+  const found = async () => (await node.tasks({ label: `order=${order}` })).tasks.map((each) => each.id);
+  assert.deepEqual(await found(), [task.id]);
+  assert.ok((await node.erase(task)).erased_at);
+  assert.deepEqual(await found(), []);
+  await assert.rejects(node.proof(task), refusedWith("task.erased"));
+});
+
 test("the node and its workers are well", async () => {
   assert.equal(await node.live(), true);
   assert.equal((await node.ready()).ready, true);

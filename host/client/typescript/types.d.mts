@@ -164,6 +164,8 @@ export interface CheckReport {
   failures: Failure[];
   /** The number of further failures. */
   more: number;
+  /** The public inputs by name, as a task shows them. Only an input that satisfies the circuit has them. */
+  public_inputs?: PublicInputs;
   /** Whether the input satisfies the circuit. */
   satisfied: boolean;
 }
@@ -233,6 +235,8 @@ export interface Circuit {
  * compares its digest with this one.
  */
 export interface CircuitKey {
+  /** In the answer to a revocation: the other digests of the same halo2 key, which are revoked too. */
+  also_revoked?: string[];
   /** The circuit. */
   circuit: string;
   /** SHA-256 of the circuit's canonical bytes. */
@@ -510,12 +514,14 @@ export interface Failure {
 
 /** The result of verifying a proof file. */
 export interface FileVerdict {
-  /** Id of the expected circuit. */
+  /** Id of the expected circuit. Empty if no key of `keys` or `key_name` matched. */
   circuit: string;
   /** Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge a valid proof. */
   forgeable?: boolean;
-  /** Digest of its verifying key. */
+  /** Digest of its verifying key, and so the key that matched. Empty if none did. */
   key_digest: string;
+  /** For a request with `key_name`: the newest version of the name that has this key. */
+  key_version?: number;
   /** The public inputs by name. Empty unless the proof is valid. */
   public_inputs: PublicInputs;
   /** Why it is not valid. */
@@ -532,8 +538,8 @@ export interface FileVerdict {
 }
 
 /**
- * A request to verify a proof file. It must have `circuit` or `key`, because a file cannot choose its
- * own key.
+ * A request to verify a proof file. It must have `circuit`, `key`, `keys` or `key_name`, because a file
+ * cannot choose its own key.
  */
 export interface FileVerifyRequest {
   /** Id of the circuit that the proof must be for. */
@@ -542,6 +548,18 @@ export interface FileVerifyRequest {
   file: Sent;
   /** Digest of the verifying key that the proof must be for. A circuit on the node must have this key. */
   key?: string;
+  /**
+   * In place of those: a name under which the caller's tenant has published keys. Each of them counts
+   * unless it is revoked.
+   */
+  key_name?: string;
+  /** In place of `circuit` and `key`: the digests of the keys to accept. An empty list is an error. */
+  keys?: string[];
+  /**
+   * By name, the values of which a public input must have one, such as recent roots. Each value has all
+   * rows of the public input, for one input of the proof. An empty list is an error.
+   */
+  one_of?: Record<string, Elements[]>;
   /** The values that some or all of the public inputs must have. */
   public_inputs?: PublicInputs;
 }
@@ -972,6 +990,8 @@ export interface Task {
   circuit?: string;
   /** Its deadline. */
   deadline?: string;
+  /** When it was erased. An erased task has no proof, public inputs, receipt or labels. */
+  erased_at?: string;
   /** Why it failed. */
   error?: Problem;
   /** When it ended. */
@@ -980,6 +1000,8 @@ export interface Task {
   id: string;
   /** Its kind. */
   kind: TaskKind;
+  /** The labels that it was submitted with. */
+  labels?: Record<string, string>;
   /** `name@version` of its plugin, or the component's digest. */
   plugin?: string;
   /** 0 to 9. Tasks with 9 run first. */
@@ -1053,6 +1075,8 @@ export interface TaskFilter {
   circuit?: string;
   /** Tasks that failed with this code only. */
   code?: string;
+  /** Tasks with this label only, as `name=value`. The value must match exactly. */
+  label?: string;
   /**
    * Tasks of this tenant only. Only an administrator sees another tenant's tasks; other callers get an
    * empty list.
@@ -1064,7 +1088,8 @@ export interface TaskFilter {
   until?: string | Date;
   /**
    * The order. `newest` (the default) and `oldest` sort by submission time. `ended` lists only finished
-   * tasks, latest end first, and cannot be combined with state, plugin, circuit, code, since or until.
+   * tasks that are not erased, latest end first, and cannot be combined with state, plugin, circuit,
+   * code, label, since or until.
    */
   sort?: "newest" | "oldest" | "ended";
   /** The maximum number of items. Default: 50. */
@@ -1112,6 +1137,11 @@ export interface TaskRequest {
   deadline?: string | Date;
   /** The input. */
   input: Sent;
+  /**
+   * The caller's own references, such as an order's number: up to 8 texts by name, with 512 bytes in
+   * all. They are stored unencrypted.
+   */
+  labels?: Record<string, string>;
   /** Parameters for the plugin. Default: the plugin's own. */
   params?: Sent;
   /** The plugin: a name, name@version, or the component's digest. */
@@ -1210,6 +1240,11 @@ export interface TogetherRequest {
   deadline?: string | Date;
   /** The inputs, 1 to 64. */
   inputs: Sent[];
+  /**
+   * The caller's own references, such as an order's number: up to 8 texts by name, with 512 bytes in
+   * all. They are stored unencrypted.
+   */
+  labels?: Record<string, string>;
   /** Parameters for the plugin. Default: the plugin's own. */
   params?: Sent;
   /** The plugin: a name, name@version, or the component's digest. */

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use aureole_client::TaskQuery;
-use aureole_client::rest::{TaskState, TenantRequest};
+use aureole_client::rest::{TaskRequest, TaskState, TenantRequest};
 use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout};
-use aureole_tests::{PATIENCE, eventually, http, preimage_input, released_binary};
+use aureole_tests::{PATIENCE, damage, eventually, http, preimage_input, released_binary};
 
 use crate::aged::{Proofs, collect, has_all, snapshot};
 use crate::story::rounds;
@@ -70,6 +70,15 @@ async fn has_first_act(cluster: &Cluster) -> anyhow::Result<()> {
     let oldest = http::get(url, "/api/v1/admin/audit?before=2")?.json()?;
     ensure!(oldest["acts"][0]["number"] == 1, "{oldest}");
     Ok(())
+}
+
+fn labelled(holder: &str) -> anyhow::Result<TaskRequest> {
+    Ok(TaskRequest {
+        plugin: Some("preimage".parse()?),
+        input: preimage_input(1),
+        labels: [("holder".to_owned(), holder.to_owned())].into(),
+        ..TaskRequest::default()
+    })
 }
 
 async fn many_acts(cluster: &Cluster) -> anyhow::Result<()> {
@@ -156,6 +165,120 @@ async fn an_expired_task_is_gone_from_every_copy() -> anyhow::Result<()> {
             eventually("the task to expire", || async {
                 let answer = http::get(cluster.url(&name)?, &path)?;
                 Ok((answer.status == 404).then_some(()))
+            })
+            .await?;
+        }
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_erased_task_leaves_every_disk_and_a_shared_blob_stays_for_its_other_task()
+-> anyhow::Result<()> {
+    rounds(layout(""), async |cluster, _| {
+        let client = cluster.client(&cluster.leader().await?)?;
+        let prove = async |holder| {
+            let task = client.submit(&labelled(holder)?).await?;
+            anyhow::Ok(client.wait_task(&task.id, PATIENCE, |_| {}).await?)
+        };
+        let (task, twin) = (prove("planted").await?, prove("another").await?);
+        let proof = task.proof.context("no proof")?.digest;
+        let shared = task.receipt.context("no receipt")?.public_inputs_digest;
+        archived(cluster).await?;
+        let away = cluster.follower().await?;
+        let has_label = |cluster: &Cluster, name: &str| {
+            let data = cluster.server(name)?.data_dir();
+            let files = ["archive.sqlite", "archive.sqlite-wal"];
+            let bytes = files.map(|file| fs::read(data.join(file)).unwrap_or_default());
+            anyhow::Ok(String::from_utf8_lossy(&bytes.concat()).contains("planted"))
+        };
+        eventually("the label in a follower's copy", || async {
+            Ok(has_label(cluster, &away)?.then_some(()))
+        })
+        .await?;
+        cluster.server_mut(&away)?.kill()?;
+        cluster
+            .client(&cluster.leader().await?)?
+            .erase(&task.id)
+            .await?;
+        cluster.start_server(&away)?;
+        cluster.ready().await?;
+        let is_gone = async |cluster: &Cluster, digest: &str| {
+            eventually("disks without the label and the blob", || async {
+                collect(cluster).await?;
+                for name in cluster.coordinators() {
+                    let blob = cluster
+                        .server(&name)?
+                        .data_dir()
+                        .join(damage::blob(digest)?);
+                    if blob.exists() || has_label(cluster, &name)? {
+                        return Ok(None);
+                    }
+                }
+                Ok(Some(()))
+            })
+            .await
+        };
+        is_gone(cluster, &proof).await?;
+        cluster.hand_over(&away).await?;
+        let client = cluster.client(&away)?;
+        ensure!(
+            client
+                .task(&task.id, Duration::ZERO)
+                .await?
+                .erased_at
+                .is_some()
+        );
+        ensure!(client.task(&twin.id, Duration::ZERO).await? == twin);
+        // The twin has the same public inputs, so their blob has stayed.
+        let blob = cluster
+            .server(&away)?
+            .data_dir()
+            .join(damage::blob(&shared)?);
+        ensure!(blob.exists());
+        client.erase(&twin.id).await?;
+        is_gone(cluster, &shared).await
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "builds the released program, unless AUREOLE_RELEASED names it"]
+async fn an_upgrade_refuses_labels_and_erasures_until_it_is_over() -> anyhow::Result<()> {
+    let layout = Layout {
+        program: Some(released_binary()?),
+        ..layout("")
+    };
+    rounds(layout, async |cluster, _| {
+        let old = prove(cluster, 1..2)
+            .await?
+            .into_keys()
+            .next()
+            .context("no task")?;
+        let body = serde_json::to_string(&labelled("7")?)?;
+        let requests = [
+            ("/api/v1/tasks".to_owned(), &*body),
+            (format!("/api/v1/tasks/{old}/erase"), ""),
+        ];
+        for name in cluster.coordinators() {
+            // `c1` is upgraded first. It relays to an old leader, and then leads old members.
+            for leader in ["c3", "c1"].into_iter().filter(|_| name == "c2") {
+                cluster.hand_over(leader).await?;
+                for (path, body) in &requests {
+                    let refused = http::post_json(cluster.url("c1")?, path, body)?.json()?;
+                    ensure!(refused["code"] == "node.upgrading", "{refused}");
+                }
+            }
+            let server = cluster.server_mut(&name)?;
+            server.stop(END)?;
+            server.switch_to(None);
+            cluster.start_server(&name)?;
+            cluster.ready().await?;
+        }
+        for (path, body) in &requests {
+            eventually("the cluster's new level", || async {
+                Ok((http::post_json(cluster.url("c1")?, path, body)?.status < 300).then_some(()))
             })
             .await?;
         }

@@ -146,6 +146,11 @@ async fn a_list_keeps_updating_or_says_that_it_is_paused() -> anyhow::Result<()>
     truth_of_a_node("lists").await
 }
 
+#[tokio::test]
+async fn a_label_stays_text_and_finds_its_task_until_that_is_erased() -> anyhow::Result<()> {
+    truth_of_a_node("records").await
+}
+
 fn leaf(index: u64) -> Leaf {
     let digest = |name: &str| Digest::of(format!("{name} {index}").as_bytes());
     Leaf {

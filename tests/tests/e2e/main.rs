@@ -48,6 +48,7 @@ mod proof_file;
 mod prove_page;
 mod receipts;
 mod recipients;
+mod records;
 mod refusals;
 mod repeats;
 mod rollout;

@@ -39,7 +39,7 @@ fn refusal(answer: &Answer, asked: &str) -> anyhow::Result<(u16, Value)> {
 }
 
 /// Ways to name a task, a circuit, a plugin, a webhook and a name of keys, with `ID` for its id.
-const OF_TASKS: [&str; 8] = [
+const OF_TASKS: [&str; 9] = [
     "GET /api/v1/tasks/ID",
     "GET /api/v1/tasks/ID?wait=10ms",
     "GET /api/v1/tasks/ID/proof",
@@ -48,6 +48,7 @@ const OF_TASKS: [&str; 8] = [
     "GET /api/v1/tasks/ID/receipt",
     "GET /api/v1/tasks/ID/events",
     "DELETE /api/v1/tasks/ID",
+    "POST /api/v1/tasks/ID/erase",
 ];
 const OF_CIRCUITS: [&str; 10] = [
     "POST /api/v1/circuits/ID/keep",

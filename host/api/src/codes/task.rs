@@ -13,6 +13,9 @@ codes! {
     PRIORITY = "task.priority", 422, "the priority is out of range",
         "The priority is a number from 0 to 9. Tasks with 9 run first, and 5 is the default.",
         "Send a number from 0 to 9.";
+    LABELS = "task.labels", 422, "the labels are not allowed",
+        "A task has up to 8 labels, with 512 bytes in all. A name begins with a letter, and has 1 to 63 of the characters a-z A-Z 0-9 . _ -. A value is a text without control characters, and is not empty.",
+        "Send fewer or shorter labels. Keep larger data in your own records, and label the task with its id.";
     DEADLINE_PAST = "task.deadline_past", 422, "the deadline is in the past",
         "By the cluster's clock, the task's deadline has already passed.",
         "Send a later deadline or none. Check the clock of the client's machine.";
@@ -28,6 +31,12 @@ codes! {
     FORGOTTEN = "task.forgotten", 409, "the task of this Idempotency-Key is no longer stored",
         "An earlier request with this key made a task. It has ended and is no longer in the history, because it was older than the archive keeps.",
         "To prove it again, submit it with another Idempotency-Key.";
+    ERASED = "task.erased", 409, "the task was erased",
+        "A client erased the task, so its proof, public inputs, receipt and labels are gone.",
+        "To prove it again, submit it with another Idempotency-Key.";
+    NOT_ERASABLE = "task.not_erasable", 409, "only finished proving tasks can be erased",
+        "The task is queued or running, or it is an inspection or a preparation, which has no data of a caller.",
+        "Cancel an unfinished task first, or wait for its end.";
     CANCELLED = "task.cancelled", 409, "the task was cancelled",
         "A client cancelled the task before it finished.",
         "Submit it again if you still need the proof.";

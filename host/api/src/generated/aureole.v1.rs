@@ -210,7 +210,7 @@ pub struct CheckInputRequest {
     #[prost(bool, tag = "3")]
     pub reveal: bool,
 }
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 #[prost(skip_debug)]
 pub struct CheckInputReply {
     #[prost(bool, tag = "1")]
@@ -223,6 +223,12 @@ pub struct CheckInputReply {
     /// The number of further failures.
     #[prost(uint64, tag = "4")]
     pub more: u64,
+    /// The public inputs by name, if the input satisfies the circuit.
+    #[prost(map = "string, message", tag = "5")]
+    pub public_inputs: ::std::collections::HashMap<
+        ::prost::alloc::string::String,
+        Elements,
+    >,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Circuit {
@@ -2621,7 +2627,7 @@ pub mod receipts_client {
         }
     }
 }
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 #[prost(skip_debug)]
 pub struct SubmitTaskRequest {
     /// Parameters for the plugin, as JSON. Default: the plugin's own.
@@ -2642,6 +2648,12 @@ pub struct SubmitTaskRequest {
     /// How long to wait for the end of the task, at most 60s. Default: no wait.
     #[prost(string, optional, tag = "8")]
     pub wait: ::core::option::Option<::prost::alloc::string::String>,
+    /// The caller's own references, such as an order's number: up to 8 texts by name, with 512 bytes in all.
+    #[prost(map = "string, string", tag = "9")]
+    pub labels: ::std::collections::HashMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
     /// The circuit to prove.
     #[prost(oneof = "submit_task_request::Target", tags = "1, 2")]
     pub target: ::core::option::Option<submit_task_request::Target>,
@@ -2660,7 +2672,7 @@ pub mod submit_task_request {
         Plugin(::prost::alloc::string::String),
     }
 }
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 #[prost(skip_debug)]
 pub struct SubmitTogetherRequest {
     /// The id of a circuit. Exactly one of `circuit` and `plugin` is required.
@@ -2684,6 +2696,11 @@ pub struct SubmitTogetherRequest {
     pub idempotency_key: ::core::option::Option<::prost::alloc::string::String>,
     #[prost(string, optional, tag = "8")]
     pub wait: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(map = "string, string", tag = "9")]
+    pub labels: ::std::collections::HashMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 #[prost(skip_debug)]
@@ -2761,6 +2778,9 @@ pub struct ListTasksRequest {
     /// Only tasks of this tenant. An administrator sees the tasks of all tenants.
     #[prost(string, optional, tag = "10")]
     pub tenant: ::core::option::Option<::prost::alloc::string::String>,
+    /// Only tasks with this label, as `name=value`.
+    #[prost(string, optional, tag = "11")]
+    pub label: ::core::option::Option<::prost::alloc::string::String>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ListTasksReply {
@@ -2772,6 +2792,11 @@ pub struct ListTasksReply {
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CancelTaskRequest {
+    #[prost(string, tag = "1")]
+    pub task: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EraseTaskRequest {
     #[prost(string, tag = "1")]
     pub task: ::prost::alloc::string::String,
 }
@@ -2857,6 +2882,15 @@ pub struct Task {
     /// The processor time of the attempt that ended the task, as it is billed. Absent if no worker reported it.
     #[prost(uint64, optional, tag = "19")]
     pub processor_ms: ::core::option::Option<u64>,
+    /// The labels that it was submitted with.
+    #[prost(map = "string, string", tag = "20")]
+    pub labels: ::std::collections::HashMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
+    /// When it was erased. An erased task has no proof, public inputs, receipt or labels.
+    #[prost(string, optional, tag = "21")]
+    pub erased_at: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Nested message and enum types in `Task`.
 pub mod task {
@@ -3026,7 +3060,7 @@ pub enum Sort {
     Unspecified = 0,
     Newest = 1,
     Oldest = 2,
-    /// Finished tasks, latest end first. Not allowed with state, plugin, circuit, code, since or until.
+    /// Finished tasks, latest end first. Not allowed with state, plugin, circuit, code, label, since or until.
     Ended = 3,
 }
 impl Sort {
@@ -3264,6 +3298,28 @@ pub mod tasks_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("aureole.v1.Tasks", "CancelTask"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Erases the proof, public inputs and labels of a finished task for good. Erasing it again is allowed.
+        pub async fn erase_task(
+            &mut self,
+            request: impl tonic::IntoRequest<super::EraseTaskRequest>,
+        ) -> std::result::Result<tonic::Response<super::Task>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Tasks/EraseTask",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Tasks", "EraseTask"));
             self.inner.unary(req, path, codec).await
         }
         /// Explains why a task waits.

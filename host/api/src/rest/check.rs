@@ -5,6 +5,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::PublicInputs;
+
 /// A request to check whether an input satisfies a circuit, without a proof.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -34,9 +36,25 @@ pub struct CheckReport {
     /// The number of further failures.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub more: u64,
+    /// The public inputs by name, as a task shows them. Only an input that satisfies the circuit has
+    /// them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub public_inputs: Option<PublicInputs>,
 }
 
 impl CheckReport {
+    /// The report on an input that satisfies the circuit.
+    #[must_use]
+    pub const fn of_satisfied(public_inputs: PublicInputs) -> Self {
+        Self {
+            satisfied: true,
+            code: None,
+            failures: Vec::new(),
+            more: 0,
+            public_inputs: Some(public_inputs),
+        }
+    }
+
     /// The report on an input that meets every constraint, but whose accumulator is invalid.
     #[must_use]
     pub fn of_accumulator(message: String) -> Self {
@@ -58,6 +76,7 @@ impl CheckReport {
             code: Some("witness.unsatisfied".to_owned()),
             failures: vec![failure],
             more: 0,
+            public_inputs: None,
         }
     }
 }

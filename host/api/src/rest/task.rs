@@ -7,7 +7,7 @@ use serde_json::Value;
 
 #[cfg(feature = "schema")]
 use super::form;
-use super::{PluginRef, ProofRecord, ProvedInput, PublicInputs, TaskReceipt, Timestamp};
+use super::{Labels, PluginRef, ProofRecord, ProvedInput, PublicInputs, TaskReceipt, Timestamp};
 use crate::Problem;
 
 /// The highest priority; the lowest is 0.
@@ -41,6 +41,10 @@ pub struct TaskRequest {
     /// The deadline: an unfinished task fails then. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deadline: Option<Timestamp>,
+    /// The caller's own references, such as an order's number: up to 8 texts by name, with 512 bytes
+    /// in all. They are stored unencrypted.
+    #[serde(default, skip_serializing_if = "Labels::is_empty")]
+    pub labels: Labels,
 }
 
 /// The state of a task.
@@ -212,6 +216,12 @@ pub struct Task {
     /// Why it failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<Problem>,
+    /// The labels that it was submitted with.
+    #[serde(default, skip_serializing_if = "Labels::is_empty")]
+    pub labels: Labels,
+    /// When it was erased. An erased task has no proof, public inputs, receipt or labels.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub erased_at: Option<Timestamp>,
 }
 
 /// A page of tasks, newest first.

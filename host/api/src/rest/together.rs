@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Elements, PluginRef, PublicInputs, Timestamp};
+use super::{Elements, Labels, PluginRef, PublicInputs, Timestamp};
 #[cfg(feature = "schema")]
 use super::{PRIORITY_MAX, form};
 use crate::{Problem, codes};
@@ -39,6 +39,10 @@ pub struct TogetherRequest {
     /// The deadline: an unfinished task fails then. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deadline: Option<Timestamp>,
+    /// The caller's own references, such as an order's number: up to 8 texts by name, with 512 bytes
+    /// in all. They are stored unencrypted.
+    #[serde(default, skip_serializing_if = "Labels::is_empty")]
+    pub labels: Labels,
 }
 
 /// A request for the circuit whose proofs cover several inputs of another.

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use aureole_client::rest::{TaskState, Timestamp};
+use aureole_client::rest::{Labels, TaskState, Timestamp, split_label};
 use clap::{Args, Subcommand, ValueEnum};
 
 use super::cluster::duration;
@@ -26,6 +26,11 @@ pub(crate) enum Task {
     },
     /// Cancel a task; a running proof is stopped
     Cancel {
+        /// Task id (tsk_...)
+        id: String,
+    },
+    /// Erase the proof, public inputs and labels of a finished task; this cannot be undone
+    Erase {
         /// Task id (tsk_...)
         id: String,
     },
@@ -72,6 +77,9 @@ pub(crate) struct Submit {
     /// an instant such as 2026-01-31T12:00:00Z
     #[arg(long, value_name = "TIME", value_parser = deadline, conflicts_with = "batch")]
     pub(crate) deadline: Option<Deadline>,
+    /// Your own reference on the task, such as order=7; may be given up to 8 times
+    #[arg(long, value_name = "NAME=VALUE", value_parser = label, conflicts_with = "batch")]
+    pub(crate) label: Vec<String>,
     /// File with one task per line, each a JSON object such as {"plugin": "merkle", "input":
     /// {...}}; `-` reads standard input. Exits 1 if any task is refused
     #[arg(long, value_name = "FILE.jsonl")]
@@ -97,6 +105,9 @@ pub(crate) struct List {
     /// codes
     #[arg(long)]
     pub(crate) code: Option<String>,
+    /// Only tasks with this label
+    #[arg(long, value_name = "NAME=VALUE", value_parser = label)]
+    pub(crate) label: Option<String>,
     /// Only tasks with an attempt on one of these workers, which so had their inputs
     #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
     pub(crate) worker: Vec<String>,
@@ -131,7 +142,7 @@ pub(crate) enum Order {
     Newest,
     /// The oldest first.
     Oldest,
-    /// Last ended first; not together with a state, plugin, circuit, code or times.
+    /// Last ended first; not together with a state, plugin, circuit, code, label or times.
     Ended,
 }
 
@@ -142,6 +153,24 @@ pub(crate) enum PastTime {
     Ago(Duration),
     /// An instant.
     At(Timestamp),
+}
+
+pub(super) fn label(text: &str) -> Result<String, String> {
+    split_label(text).map(|_| text.to_owned())
+}
+
+/// The labels that `--label` gave.
+pub(crate) fn labels(given: &[String]) -> anyhow::Result<Labels> {
+    let mut labels = Labels::new();
+    for text in given {
+        let (name, value) = split_label(text).map_err(anyhow::Error::msg)?;
+        let earlier = labels.insert(name.to_owned(), value.to_owned());
+        anyhow::ensure!(
+            earlier.is_none(),
+            "--label names `{name}` twice: a name has one value"
+        );
+    }
+    Ok(labels)
 }
 
 fn moment(text: &str) -> Result<PastTime, String> {

@@ -8,13 +8,17 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use aureole_client::rest::{CheckReport, CheckRequest, Circuit as View, CircuitRequest};
+use aureole_client::rest::{
+    CheckReport, CheckRequest, Circuit as View, CircuitRequest, PublicInputs,
+};
 use aureole_ir::Circuit as Recording;
 use aureole_prover::{Values, explain};
 
 use super::recorded::Recorded;
 use super::{Context, read_json, unsatisfied};
 use crate::arguments::Circuit;
+use crate::bundle::{named_public_inputs, of_each_input};
+use crate::order::InputOrder;
 use crate::{only_ceremony, print, progress};
 
 /// How long to wait for a circuit's keys.
@@ -168,7 +172,7 @@ async fn check(
 ) -> anyhow::Result<ExitCode> {
     let input = read_json(input)?;
     let file = PathBuf::from(circuit);
-    let (report, recording) = if file.extension().is_some_and(|ending| ending == "wasm") {
+    let (report, recording, order) = if file.extension().is_some_and(|ending| ending == "wasm") {
         let component =
             std::fs::read(&file).with_context(|| format!("could not read {}", file.display()))?;
         let recorded = Recorded::open(context, component, params).await?;
@@ -180,10 +184,15 @@ async fn check(
         };
         let circuit = &recorded.recording.circuit;
         let result = explain(circuit, &recorded.annotations().await?, &witness, values);
-        let report = local_report(result.err());
+        let report = local_report(result.map(|()| {
+            let named = named_public_inputs(circuit.circuit(), &witness.public_inputs);
+            let input = of_each_input(&named, Some(1)).pop();
+            input.map(|input| input.public_inputs).unwrap_or_default()
+        }));
         #[cfg(feature = "evm")]
         let report = super::evm::with_accumulator(report, circuit, &witness.public_inputs)?;
-        (report, Some(circuit.circuit().clone()))
+        let order = InputOrder::of(&circuit.circuit().public_inputs);
+        (report, Some(circuit.circuit().clone()), order)
     } else {
         let ready = ready(context, circuit, params).await?;
         let client = context.client()?;
@@ -200,11 +209,17 @@ async fn check(
             bytes.and_then(|bytes| {
                 Recording::decode(aureole_worker_engine::together::split(&bytes).1).ok()
             }),
+            InputOrder::of_view(&ready),
         )
     };
     print::result(context.output, &report, |report| {
         if report.satisfied {
             print::line("the input satisfies the circuit");
+            for (name, elements) in order.sorted(report.public_inputs.iter().flatten()) {
+                let shown =
+                    print::foreign(format_args!("{name} = {}", elements.texts().join(", ")));
+                print::line(format_args!("  public     {shown}"));
+            }
         } else {
             let code = report.code.as_deref().unwrap_or_default();
             print::line(format_args!(
@@ -220,19 +235,16 @@ async fn check(
     })
 }
 
-fn local_report(broken: Option<aureole_prover::Unsatisfied>) -> CheckReport {
-    let Some(broken) = broken.map(aureole_worker_engine::Unsatisfied) else {
-        return CheckReport {
-            satisfied: true,
-            code: None,
-            failures: Vec::new(),
-            more: 0,
-        };
+fn local_report(checked: Result<PublicInputs, aureole_prover::Unsatisfied>) -> CheckReport {
+    let broken = match checked {
+        Ok(public_inputs) => return CheckReport::of_satisfied(public_inputs),
+        Err(broken) => aureole_worker_engine::Unsatisfied(broken),
     };
     CheckReport {
         satisfied: false,
         code: Some(broken.code().to_owned()),
         failures: unsatisfied::failures(&broken.0),
         more: broken.0.more,
+        public_inputs: None,
     }
 }

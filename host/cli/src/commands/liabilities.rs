@@ -253,23 +253,19 @@ async fn prove(
     let id = match <[Value; 1]>::try_from(inputs) {
         Ok([input]) => {
             let request = TaskRequest {
-                circuit: None,
                 plugin,
                 params,
                 input,
-                priority: None,
-                deadline: None,
+                ..TaskRequest::default()
             };
             client.submit(&request).await?.id
         }
         Err(inputs) => {
             let request = TogetherRequest {
-                circuit: None,
                 plugin,
                 params,
                 inputs,
-                priority: None,
-                deadline: None,
+                ..TogetherRequest::default()
             };
             client.submit_together(&request).await?.id
         }

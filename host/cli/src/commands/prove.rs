@@ -10,7 +10,7 @@ use aureole_verify::known_plugins;
 use serde_json::Value;
 
 use super::{Context, local, read_json, task};
-use crate::arguments::{Deadline, Output, Prove};
+use crate::arguments::{Deadline, Output, Prove, labels};
 use crate::bundle::{Bundle, Chain, Destination, Kzg, Manifest};
 use crate::host::check_contract;
 use crate::inputs::{self, Inputs, Lines};
@@ -136,6 +136,7 @@ async fn submit(
         options.deadline.map(deadline).transpose()?,
     );
     let client = context.client()?;
+    let labels = labels(&options.label)?;
     let one = |input| TaskRequest {
         circuit: None,
         plugin: plugin.clone(),
@@ -143,6 +144,7 @@ async fn submit(
         input,
         priority,
         deadline,
+        labels: labels.clone(),
     };
     let (submitted, lines) = match input {
         Inputs::One(input) => (client.submit(&one(input)).await, Lines::default()),
@@ -160,6 +162,7 @@ async fn submit(
                 inputs,
                 priority,
                 deadline,
+                labels,
             };
             (client.submit_together(&request).await, lines)
         }

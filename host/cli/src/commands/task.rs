@@ -1,4 +1,4 @@
-//! `aureole task`: submit, list, show, explain, cancel, watch, bundle.
+//! `aureole task`: submit, list, show, explain, cancel, erase, watch, bundle.
 
 mod list;
 mod submit;
@@ -42,6 +42,12 @@ pub(crate) async fn run(context: &Context, verb: Task) -> anyhow::Result<ExitCod
             let task = client.cancel(&id).await?;
             print::result(context.output, &task, |task| {
                 print::line(format_args!("{} is {}", task.id, task.state));
+            })?;
+        }
+        Task::Erase { id } => {
+            let task = client.erase(&id).await?;
+            print::result(context.output, &task, |task| {
+                print::line(format_args!("{} is erased", task.id));
             })?;
         }
         Task::Watch { id } => {

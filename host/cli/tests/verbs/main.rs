@@ -103,6 +103,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("showTask", "task show TASK"),
     ("explainTask", "task explain TASK"),
     ("cancelTask", "task cancel TASK"),
+    ("eraseTask", "task erase TASK"),
     ("watchTask", "task watch TASK"),
     ("downloadProof", "task bundle TASK -o downloaded"),
     ("downloadBundle", "task bundle TASK --file proof.json"),

@@ -197,6 +197,9 @@ class CheckReport(Document):
     """The first sixteen failures."""
     more: int | None
     """The number of further failures."""
+    public_inputs: dict[str, Elements] | None
+    """The public inputs by name, as a task shows them. Only an input that satisfies the circuit has
+    them."""
     satisfied: bool
     """Whether the input satisfies the circuit."""
 
@@ -266,6 +269,8 @@ class CircuitKey(Document):
     halo2 keys have no binary form. A verifier makes the key from the circuit's canonical bytes and
     compares its digest with this one."""
 
+    also_revoked: list[str]
+    """In the answer to a revocation: the other digests of the same halo2 key, which are revoked too."""
     circuit: str
     """The circuit."""
     circuit_digest: str
@@ -527,11 +532,13 @@ class FileVerdict(Document):
     """The result of verifying a proof file."""
 
     circuit: str
-    """Id of the expected circuit."""
+    """Id of the expected circuit. Empty if no key of `keys` or `key_name` matched."""
     forgeable: bool | None
     """Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge a valid proof."""
     key_digest: str
-    """Digest of its verifying key."""
+    """Digest of its verifying key, and so the key that matched. Empty if none did."""
+    key_version: int | None
+    """For a request with `key_name`: the newest version of the name that has this key."""
     public_inputs: dict[str, Elements]
     """The public inputs by name. Empty unless the proof is valid."""
     reason: str | None
@@ -552,13 +559,21 @@ _FileVerifyRequestRequired = TypedDict("_FileVerifyRequestRequired", {"file": "A
 
 
 class FileVerifyRequest(_FileVerifyRequestRequired, total=False):
-    """A request to verify a proof file. It must have `circuit` or `key`, because a file cannot choose
-    its own key."""
+    """A request to verify a proof file. It must have `circuit`, `key`, `keys` or `key_name`, because a
+    file cannot choose its own key."""
 
     circuit: str | None
     """Id of the circuit that the proof must be for."""
     key: str | None
     """Digest of the verifying key that the proof must be for. A circuit on the node must have this key."""
+    key_name: str | None
+    """In place of those: a name under which the caller's tenant has published keys. Each of them counts
+    unless it is revoked."""
+    keys: Sequence[str] | None
+    """In place of `circuit` and `key`: the digests of the keys to accept. An empty list is an error."""
+    one_of: Mapping[str, Sequence[Elements]] | None
+    """By name, the values of which a public input must have one, such as recent roots. Each value has
+    all rows of the public input, for one input of the proof. An empty list is an error."""
     public_inputs: Mapping[str, Elements] | None
     """The values that some or all of the public inputs must have."""
 
@@ -986,6 +1001,8 @@ class Task(Document):
     """Id of its circuit."""
     deadline: str | None
     """Its deadline."""
+    erased_at: str | None
+    """When it was erased. An erased task has no proof, public inputs, receipt or labels."""
     error: Problem | None
     """Why it failed."""
     finished_at: str | None
@@ -994,6 +1011,8 @@ class Task(Document):
     """Its id."""
     kind: TaskKind
     """Its kind."""
+    labels: dict[str, str] | None
+    """The labels that it was submitted with."""
     plugin: str | None
     """`name@version` of its plugin, or the component's digest."""
     priority: int
@@ -1065,6 +1084,8 @@ class TaskFilter(TypedDict, total=False):
     """Tasks of this circuit only."""
     code: str | None
     """Tasks that failed with this code only."""
+    label: str | None
+    """Tasks with this label only, as `name=value`. The value must match exactly."""
     tenant: str | None
     """Tasks of this tenant only. Only an administrator sees another tenant's tasks; other callers get an
     empty list."""
@@ -1074,8 +1095,8 @@ class TaskFilter(TypedDict, total=False):
     """Only tasks submitted before this time."""
     sort: Literal["newest", "oldest", "ended"] | None
     """The order. `newest` (the default) and `oldest` sort by submission time. `ended` lists only
-    finished tasks, latest end first, and cannot be combined with state, plugin, circuit, code, since
-    or until."""
+    finished tasks that are not erased, latest end first, and cannot be combined with state, plugin,
+    circuit, code, label, since or until."""
     limit: int | None
     """The maximum number of items. Default: 50."""
     before: str | None
@@ -1115,6 +1136,9 @@ class TaskRequest(_TaskRequestRequired, total=False):
     """Id of the circuit. Exactly one of `circuit` and `plugin` is required."""
     deadline: str | datetime.datetime | None
     """The deadline: an unfinished task fails then. Default: none."""
+    labels: Mapping[str, str] | None
+    """The caller's own references, such as an order's number: up to 8 texts by name, with 512 bytes in
+    all. They are stored unencrypted."""
     params: Any | None
     """Parameters for the plugin. Default: the plugin's own."""
     plugin: PluginRef | None
@@ -1211,6 +1235,9 @@ class TogetherRequest(_TogetherRequestRequired, total=False):
     """Id of the circuit, for any number of inputs. Exactly one of `circuit` and `plugin` is required."""
     deadline: str | datetime.datetime | None
     """The deadline: an unfinished task fails then. Default: none."""
+    labels: Mapping[str, str] | None
+    """The caller's own references, such as an order's number: up to 8 texts by name, with 512 bytes in
+    all. They are stored unencrypted."""
     params: Any | None
     """Parameters for the plugin. Default: the plugin's own."""
     plugin: PluginRef | None

@@ -13,6 +13,7 @@ fn query() -> TaskQuery {
         plugin: Some("merkle".to_owned()),
         circuit: Some("cir_1".to_owned()),
         code: None,
+        label: None,
         tenant: None,
         since: Some(Timestamp::from_millis(0)),
         until: Some(Timestamp::from_millis(1)),

@@ -118,6 +118,7 @@ const CALLS: &[(&str, Call)] = calls! {
     "listTasks": |client| client.tasks(&query());
     "showTask": |client| client.task(TASK, WAIT);
     "explainTask": |client| client.explain(TASK);
+    "eraseTask": |client| client.erase(TASK);
     "cancelTask": |client| client.cancel_if(TASK, &tag().await);
     "downloadProof": |client| client.proof(TASK);
     "downloadBundle": |client| client.proof_file(TASK);
@@ -201,6 +202,7 @@ fn query() -> TaskQuery {
         plugin: Some("merkle".to_owned()),
         circuit: Some(CIRCUIT.to_owned()),
         code: Some("task.deadline".to_owned()),
+        label: Some("order=7".to_owned()),
         tenant: Some("acme".to_owned()),
         since: at,
         until: at,

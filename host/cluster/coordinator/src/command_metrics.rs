@@ -32,7 +32,7 @@ impl CommandSummary {
     /// Notes what a command is about.
     pub(crate) fn of(command: &Command) -> Self {
         match command {
-            Command::SubmitTask { .. } => Self::Submits("prove"),
+            Command::SubmitTask { .. } | Command::SubmitLabelled { .. } => Self::Submits("prove"),
             Command::RegisterPlugin { .. } => Self::Submits("inspect"),
             Command::RegisterCircuit { .. } | Command::RegisterWeighed { .. } => {
                 Self::Submits("prepare")

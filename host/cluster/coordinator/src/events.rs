@@ -2,7 +2,7 @@
 
 use aureole_ledger::commands::{
     CancelTask, ExpireLease, ExpireTask, FailAttempt, LeaseTask, OutgrowWorker, RecordAct,
-    RefuseTask, RegisterWeighed, SubmitTask,
+    RefuseTask, RegisterWeighed, SubmitLabelled, SubmitTask,
 };
 use aureole_ledger::{
     Act, CircuitId, Command, Completion, Digest, Outcome, Stage, State, TaskId, TaskKind,
@@ -52,6 +52,9 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::LeaseTask(LeaseTask { task, .. })
         | Command::ExpireTask(ExpireTask { task, .. })
         | Command::CancelTask(CancelTask { task, .. }) => vec![Event::TaskChanged(*task)],
+        Command::SubmitLabelled(SubmitLabelled { submit, .. }) => {
+            vec![Event::TaskChanged(submit.task)]
+        }
         Command::CompleteTask(done) => ended(state, done.task, Some(&done.completion)),
         Command::FailAttempt(FailAttempt { task, .. })
         | Command::ExpireLease(ExpireLease { task, .. })
@@ -84,6 +87,8 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         // No task waits for these changes; a forgotten task has no record to read.
         Command::RenewLeases { .. }
         | Command::ForgetTasks { .. }
+        | Command::EraseTask { .. }
+        | Command::ForgetErased { .. }
         | Command::ReserveWorker { .. }
         | Command::CreateWebhook { .. }
         | Command::DeleteWebhook { .. }

@@ -66,10 +66,11 @@ impl Checker {
         }
     }
 
+    /// Returns the public inputs of an input that satisfies the circuit.
     async fn run(
         &self,
         job: Job,
-    ) -> Result<Result<Duration, Unsatisfied>, aureole_worker_engine::Error> {
+    ) -> Result<Result<Vec<u8>, Unsatisfied>, aureole_worker_engine::Error> {
         let Job {
             component,
             circuit,
@@ -92,7 +93,7 @@ impl Checker {
         });
         // Getting the names takes a second run of the plugin, so do it only after a failure.
         match session.check(&witness.value).await? {
-            Ok(took) => Ok(Ok(took)),
+            Ok(public_inputs) => Ok(Ok(public_inputs)),
             Err(_) => {
                 let names = sandboxes.annotate(&component, &params).await?;
                 session.diagnose(&names.value, &witness.value, values).await
@@ -199,12 +200,10 @@ impl Handle<CheckInput> for Desk {
         let work = async move { checker.run(job).await };
         let advice = "try again, or submit a task, which waits in the queue";
         match in_time(&self.checker.checks, &caller.tenant, bytes, advice, work).await? {
-            Ok(Ok(_)) => Ok(rest::CheckReport {
-                satisfied: true,
-                code: None,
-                failures: Vec::new(),
-                more: 0,
-            }),
+            Ok(Ok(flat)) => {
+                let (named, _) = self.public_inputs(&facts.report, &flat).await?;
+                Ok(rest::CheckReport::of_satisfied(named))
+            }
             Ok(Err(unsatisfied)) => Ok(report(&unsatisfied)),
             Err(aureole_worker_engine::Error::Refused(problem))
                 if problem.code == "witness.unsatisfied" =>
@@ -290,6 +289,7 @@ fn report(unsatisfied: &Unsatisfied) -> rest::CheckReport {
         code: Some(unsatisfied.code().to_owned()),
         failures: unsatisfied.0.failures.iter().map(failure).collect(),
         more: unsatisfied.0.more,
+        public_inputs: None,
     }
 }
 

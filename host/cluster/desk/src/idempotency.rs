@@ -6,7 +6,7 @@
 //! Idempotency-Key, which is never stored. Our clients use 128 random bits for it.
 
 use aureole_api::{Problem, codes, rest::PluginRef};
-use aureole_ledger::{CircuitId, Digest, Idempotency, Millis, Priority, TaskId, TenantId};
+use aureole_ledger::{CircuitId, Digest, Idempotency, Label, Millis, Priority, TaskId, TenantId};
 use aureole_store::Secret as Private;
 use aureole_verbs::{Caller, Input, SubmitTask, Target};
 use aureole_worker_engine::Subject;
@@ -21,6 +21,7 @@ const INLINE_BYTES_MAX: usize = 4 << 10;
 pub(super) struct SubmissionOptions {
     pub(super) priority: Priority,
     pub(super) deadline: Option<Millis>,
+    pub(super) labels: Vec<Label>,
     /// Its Idempotency-Key.
     pub(super) key: Option<String>,
 }
@@ -181,6 +182,10 @@ fn idempotency(
     let deadline = options.deadline.map(Millis::to_be_bytes);
     let mut request: Vec<&[u8]> = vec![key, circuit.as_bytes(), &priority, input];
     request.extend(deadline.iter().map(<[u8; 8]>::as_slice));
+    // An empty part keeps a label of eight bytes apart from a deadline.
+    for label in &options.labels {
+        request.extend([&[][..], label.as_str().as_bytes()]);
+    }
     Some(Idempotency {
         key: key_digest(secret, tenant, key),
         request: secret.digest("idempotent request", &request),
@@ -208,6 +213,7 @@ mod tests {
             let options = SubmissionOptions {
                 priority: Priority::DEFAULT,
                 deadline: None,
+                labels: Vec::new(),
                 key: Some(key.to_owned()),
             };
             let input = format!("{{\"vote\":{vote}}}");

@@ -25,7 +25,7 @@ const EVENT_DOMAIN: &[u8] = b"aureole webhook event v1";
 
 /// The fields of a task that an event includes. Of an error it includes only the code and status,
 /// because the detail may quote the failing values.
-const EVENT_FIELDS: [&str; 10] = [
+const EVENT_FIELDS: [&str; 12] = [
     "id",
     "state",
     "plugin",
@@ -36,6 +36,8 @@ const EVENT_FIELDS: [&str; 10] = [
     "finished_at",
     "timings_ms",
     "proof",
+    "labels",
+    "erased_at",
 ];
 
 /// Gives the dispatcher the ledger's pending events, and records the results.

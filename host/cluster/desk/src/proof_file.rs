@@ -13,7 +13,7 @@ use aureole_verbs::{Blob, Caller, GetProof, GetProofFile, GetReceipt, GetTask, P
 use aureole_worker_engine::together;
 use serde_json::Value;
 
-use super::{Desk, Handle, blocking, storage};
+use super::{Desk, Handle, blocking, erase::refuse_erased, storage};
 
 /// The keyword at the root of either schema with which an author declares a plugin anonymous.
 const ANONYMOUS: &str = "x-aureole-anonymous";
@@ -53,7 +53,8 @@ impl Handle<GetProofFile> for Desk {
         GetProofFile { task: id }: GetProofFile,
     ) -> Result<Blob, Problem> {
         let proof = self.perform(caller, GetProof { task: id }).await?;
-        let task = self.perform(caller, GetTask::now(id)).await?;
+        // The task may have been erased since its proof was read.
+        let task = refuse_erased(self.perform(caller, GetTask::now(id)).await?)?;
         let circuit = task.circuit.unwrap_or_default().parse::<CircuitId>();
         let circuit = circuit.map_err(|error| storage(&error, "a task's record is damaged"))?;
         // The task is the caller's. The ledger knows no readers of proofs that an earlier release archived.

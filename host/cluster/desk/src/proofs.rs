@@ -5,7 +5,7 @@ use aureole_ledger::Digest;
 use aureole_verbs::{Blob, Caller, GetProof};
 use bytes::Bytes;
 
-use super::{Desk, Handle, storage};
+use super::{Desk, Handle, erase::refuse_erased, storage};
 
 /// Proofs are a few kilobytes; a circuit with a thousand columns stays below this.
 const PROOF_BYTES_MAX: u64 = 1 << 20;
@@ -18,7 +18,7 @@ impl Handle<GetProof> for Desk {
         caller: &Caller,
         GetProof { task: id }: GetProof,
     ) -> Result<Blob, Problem> {
-        let task = self.task_anywhere(caller, id).await?;
+        let task = refuse_erased(self.task_anywhere(caller, id).await?)?;
         match (task.state, task.error, task.proof) {
             (rest::TaskState::Done, _, Some(proof)) => {
                 let digest: Digest = proof

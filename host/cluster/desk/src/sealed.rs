@@ -3,7 +3,7 @@
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::{Completion, Digest, TaskId, TaskState, codes::may_describe_input};
 use aureole_store::{InputKey, open_input};
-use aureole_verbs::{Blob, Caller, OpenProof, SubmitSealed};
+use aureole_verbs::{Blob, Caller, Labelled, OpenProof, SubmitSealed};
 use bytes::Bytes;
 
 use super::{Desk, Handle, api_problem};
@@ -11,7 +11,11 @@ use super::{Desk, Handle, api_problem};
 impl Handle<SubmitSealed> for Desk {
     async fn handle(&self, caller: &Caller, verb: SubmitSealed) -> Result<rest::Task, Problem> {
         let key = InputKey::from_bytes(verb.key.0.to_vec());
-        self.submit(caller, verb.submission, None, key).await
+        let labelled = Labelled {
+            submission: verb.submission,
+            labels: rest::Labels::new(),
+        };
+        self.submit(caller, labelled, None, key).await
     }
 }
 
@@ -23,7 +27,7 @@ impl Handle<OpenProof> for Desk {
     ) -> Result<Blob, Problem> {
         let ended = self.coordinator.read(|state| {
             let record = state.task(&task).filter(|it| caller.sees(&it.tenant))?;
-            Some(record.state.clone())
+            (!state.erasures().contains_key(&task)).then(|| record.state.clone())
         });
         let missing = || {
             let detail = format!("task {task} has no proof that this key opens; submit it again");

@@ -1,4 +1,4 @@
-//! Tasks: submit, show, list, cancel.
+//! Tasks: submit, show, cancel.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard, PoisonError};
@@ -7,20 +7,21 @@ use aureole_api::{Problem, codes, rest};
 use aureole_coordinator::Trouble;
 use aureole_ledger::commands;
 use aureole_ledger::{
-    CircuitId, Digest, Millis, Outcome, Role, TaskId, TaskKind, TaskPhase, TaskRecord, TenantId,
+    CircuitId, Digest, Label, Millis, Outcome, TaskEntry, TaskId, TaskRecord, TenantId,
 };
-use aureole_store::{ArchivedTask, Cursor, InputKey, Order, Page, Secret};
+use aureole_store::{ArchivedTask, InputKey, Secret};
 use aureole_telemetry::traceparent;
-use aureole_verbs::{Caller, CancelTask, GetTask, ListTasks, Sort, SubmitTask};
+use aureole_verbs::{Caller, CancelTask, GetTask, Labelled, SubmitTask};
 use aureole_worker_engine::Subject;
 use base64::Engine as _;
 use tracing::{Instrument as _, Span};
 
 use super::{
     Desk, Handle,
+    erase::refuse_erased,
     idempotency::{SubmissionOptions, within_limit},
     intake::{Incoming, SubmissionId},
-    no_history, sealed, storage,
+    not_committed, sealed, storage,
 };
 
 /// Largest input as canonical JSON. It equals the gateway's limit for a body.
@@ -31,7 +32,20 @@ pub(crate) const INPUT_BYTES_MAX: usize = 8 << 20;
 impl Handle<SubmitTask> for Desk {
     async fn handle(&self, caller: &Caller, submission: SubmitTask) -> Result<rest::Task, Problem> {
         let submission = self.with_first_version(caller, submission).await?;
-        self.submit(caller, submission, None, None).await
+        let labels = rest::Labels::new();
+        self.submit(caller, Labelled { submission, labels }, None, None)
+            .await
+    }
+}
+
+impl Handle<Labelled<SubmitTask>> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        mut labelled: Labelled<SubmitTask>,
+    ) -> Result<rest::Task, Problem> {
+        labelled.submission = self.with_first_version(caller, labelled.submission).await?;
+        self.submit(caller, labelled, None, None).await
     }
 }
 
@@ -42,12 +56,12 @@ impl Desk {
     pub(super) async fn submit(
         &self,
         caller: &Caller,
-        submission: SubmitTask,
+        labelled: Labelled<SubmitTask>,
         inputs: Option<u32>,
         input_key: Option<InputKey>,
     ) -> Result<rest::Task, Problem> {
         let (desk, caller) = (self.clone(), caller.clone());
-        let id = submission.task;
+        let id = labelled.submission.task;
         let work = async move {
             let turn = {
                 let mut submitting = desk.submitting();
@@ -55,9 +69,7 @@ impl Desk {
                 Arc::clone(submitting.entry(id).or_default())
             };
             let held = turn.lock().await;
-            let made = desk
-                .submit_task(&caller, submission, inputs, input_key)
-                .await;
+            let made = desk.submit_task(&caller, labelled, inputs, input_key).await;
             drop(held);
             made
         };
@@ -84,90 +96,6 @@ impl Handle<GetTask> for Desk {
                 .await;
         }
         self.task_anywhere(caller, id).await
-    }
-}
-
-impl Handle<ListTasks> for Desk {
-    async fn handle(&self, caller: &Caller, filter: ListTasks) -> Result<rest::TaskPage, Problem> {
-        let before = filter.before.as_deref().map(cursor).transpose()?;
-        if filter.tenant.as_ref().is_some_and(|of| !caller.sees(of)) {
-            // Another tenant's tasks look as if they did not exist.
-            let (tasks, next) = (Vec::new(), None);
-            return Ok(rest::TaskPage { tasks, next });
-        }
-        let plugin = match &filter.plugin {
-            Some(reference) => Some(self.plugin_record(caller, reference)?.component),
-            None => None,
-        };
-        let limit = filter.limit as usize;
-        // Read the ledger first: a task that is archived meanwhile then appears in at least one of
-        // the two.
-        let live = self.live_tasks(caller, &filter, plugin.as_ref(), before.as_ref());
-        let archived = aureole_store::TaskFilter {
-            tenant: match &filter.tenant {
-                Some(of) => Some(of.to_string()),
-                None => (caller.role != Role::Admin).then(|| caller.tenant.to_string()),
-            },
-            kind: Some("prove".to_owned()),
-            state: filter.state.map(|state| state.name().to_owned()),
-            plugin: plugin.map(|component| component.to_string()),
-            circuit: filter.circuit.map(|circuit| circuit.to_string()),
-            code: filter.code.clone(),
-            since_ms: filter.since,
-            until_ms: filter.until,
-            order: match filter.sort {
-                Sort::Newest => Order::Newest,
-                Sort::Oldest => Order::Oldest,
-                Sort::Ended => Order::Ended,
-            },
-            after: before,
-            limit: filter.limit,
-        };
-        // Unfinished tasks are only in the ledger, so they are listed even when the archive is down. So are the
-        // tasks that ended last, because the ledger forgets the oldest first.
-        let asked = match filter.sort {
-            Sort::Newest | Sort::Oldest => filter.state.is_none_or(rest::TaskState::is_final),
-            Sort::Ended => live.len() < limit,
-        };
-        let page = match asked {
-            true => (self.whole_archive().await?.list(&archived).await)
-                .map_err(|error| storage(&error, "the archive cannot be read"))?,
-            false => Page {
-                tasks: Vec::new(),
-                next: None,
-            },
-        };
-        let mut tasks = Vec::with_capacity(live.len() + page.tasks.len());
-        for record in &live {
-            tasks.push(in_list(self.task_view(record).await?));
-        }
-        for archived in &page.tasks {
-            // The task may be archived and still in the ledger. List it once.
-            if !live.iter().any(|record| record.id == archived.id) {
-                tasks.push(in_list(unarchived(archived)?));
-            }
-        }
-        let at = |task: &rest::Task| match filter.sort {
-            Sort::Newest | Sort::Oldest => task.submitted_at,
-            Sort::Ended => task.finished_at.unwrap_or(task.submitted_at),
-        };
-        tasks.sort_by(|a, b| (at(a), &a.id).cmp(&(at(b), &b.id)));
-        if filter.sort != Sort::Oldest {
-            tasks.reverse();
-        }
-        let more = page.next.is_some() || tasks.len() >= limit;
-        tasks.truncate(limit);
-        let next = tasks.last().filter(|_| more).and_then(|task| {
-            let id = task.id.parse().ok()?;
-            Some(
-                Cursor {
-                    at_ms: at(task).millis(),
-                    id,
-                }
-                .to_string(),
-            )
-        });
-        Ok(rest::TaskPage { tasks, next })
     }
 }
 
@@ -213,7 +141,7 @@ impl Desk {
     async fn submit_task(
         &self,
         caller: &Caller,
-        submission: SubmitTask,
+        Labelled { submission, labels }: Labelled<SubmitTask>,
         inputs: Option<u32>,
         input_key: Option<InputKey>,
     ) -> Result<rest::Task, Problem> {
@@ -229,11 +157,13 @@ impl Desk {
             // An earlier attempt succeeded.
             return self.task_anywhere(caller, fresh).await;
         }
+        let labels = self.admit_labels(&labels)?;
         let target = self.with_deferred_params(caller, target).await?;
         let resolved = self.resolve_target(caller, &target, inputs)?;
         let options = SubmissionOptions {
             priority,
             deadline,
+            labels: labels.clone(),
             key,
         };
         let subject = inputs.map_or(Subject::Input, |_| Subject::Inputs);
@@ -267,7 +197,7 @@ impl Desk {
                 return Err(problem);
             }
         };
-        let command = commands::SubmitTask {
+        let submit = commands::SubmitTask {
             task: fresh,
             circuit,
             input,
@@ -281,7 +211,13 @@ impl Desk {
         // Record the trace before the task is queued, because it may be leased at once.
         self.coordinator
             .follow(fresh, traceparent(&Span::current()));
-        let outcome = self.propose(command).await;
+        let outcome = match labels.is_empty() {
+            true => self.propose(submit).await,
+            false => {
+                self.propose(commands::SubmitLabelled { submit, labels })
+                    .await
+            }
+        };
         drop((reservation, work));
         let task = match outcome {
             Ok(Outcome::TaskSubmitted { task, .. }) => task,
@@ -308,29 +244,35 @@ impl Desk {
 
     /// Answers a repeated submission with its task, or with the problem that the task failed with.
     async fn submitted(&self, caller: &Caller, task: TaskId) -> Result<rest::Task, Problem> {
-        let record = self.coordinator.read(|state| state.task(&task).cloned());
-        match record {
-            None => self.submitted_before(caller, task).await,
-            Some(record) => match record.problem() {
-                Some(problem) => Err(self.api_problem_with_failures(problem).await.of_task(task)),
-                None => self.task_in_full(&record).await,
-            },
-        }
-    }
-
-    /// Answers a repeated submission whose key is still in the ledger, but whose task has left it.
-    async fn submitted_before(&self, caller: &Caller, task: TaskId) -> Result<rest::Task, Problem> {
-        match self.task_anywhere(caller, task).await {
-            Ok(mut archived) => match archived.error.take() {
+        match self
+            .task_anywhere(caller, task)
+            .await
+            .and_then(refuse_erased)
+        {
+            Ok(mut first) => match first.error.take() {
                 Some(problem) => Err(problem.of_task(task)),
-                None => Ok(archived),
+                None => Ok(first),
             },
+            // The ledger keeps a key for longer than a short retention keeps its task.
             Err(problem) if problem.is(codes::task::UNKNOWN) => {
                 let detail = format!("the Idempotency-Key was used for {task}, which has ended");
                 Err(Problem::new(codes::task::FORGOTTEN, detail).of_task(task))
             }
             Err(problem) => Err(problem),
         }
+    }
+
+    /// Checks a submission's labels, before its input is stored.
+    fn admit_labels(&self, labels: &rest::Labels) -> Result<Vec<Label>, Problem> {
+        rest::check_labels(labels)?;
+        if !labels.is_empty() {
+            let permitted = self.coordinator.permits(commands::SubmitLabelled::LEVEL);
+            permitted.map_err(|error| not_committed(&error))?;
+        }
+        Ok(labels
+            .iter()
+            .map(|(name, value)| Label::new(name, value))
+            .collect())
     }
 
     /// Refuses a deadline that has passed.
@@ -415,23 +357,22 @@ impl Desk {
         caller: &Caller,
         id: TaskId,
     ) -> Result<rest::Task, Problem> {
-        let unknown = || Problem::new(codes::task::UNKNOWN, format!("there is no task {id}"));
-        if let Some(record) = self.coordinator.read(|state| state.task(&id).cloned()) {
-            if !caller.sees(&record.tenant) {
-                return Err(unknown());
+        if let Some(entry) = self.coordinator.read(|state| state.entry(&id)) {
+            if !caller.sees(&entry.record.tenant) {
+                return Err(unknown(id));
             }
-            return self.task_in_full(&record).await;
+            return self.task_in_full(&entry).await;
         }
-        let archived = self.history.task(&self.coordinator, id).await;
-        let archived = archived
-            .map_err(|error| no_history(&error))?
+        let archived = self
+            .archived_task(id)
+            .await?
             .filter(|task| TenantId::new(&*task.tenant).is_ok_and(|tenant| caller.sees(&tenant)))
-            .ok_or_else(unknown)?;
+            .ok_or_else(|| unknown(id))?;
         self.with_proof(unarchived(&archived)?).await
     }
 
-    async fn task_in_full(&self, record: &TaskRecord) -> Result<rest::Task, Problem> {
-        let view = self.task_view(record).await?;
+    async fn task_in_full(&self, entry: &TaskEntry) -> Result<rest::Task, Problem> {
+        let view = self.task_view(entry).await?;
         self.with_proof(view).await
     }
 
@@ -448,109 +389,11 @@ impl Desk {
         }
         Ok(view)
     }
-
-    fn live_tasks(
-        &self,
-        caller: &Caller,
-        filter: &ListTasks,
-        plugin: Option<&Digest>,
-        before: Option<&Cursor>,
-    ) -> Vec<TaskRecord> {
-        let ListTasks { state, sort, .. } = *filter;
-        let phase = state.map(|state| match state {
-            rest::TaskState::Queued => TaskPhase::Queued,
-            rest::TaskState::Running => TaskPhase::Running,
-            rest::TaskState::Done => TaskPhase::Done,
-            rest::TaskState::Failed => TaskPhase::Failed,
-            rest::TaskState::Cancelled => TaskPhase::Cancelled,
-        });
-        self.coordinator.read(|ledger| {
-            let of_plugin = |task: &TaskRecord| match task.kind {
-                TaskKind::Prove { circuit, .. } => {
-                    filter.circuit.is_none_or(|wanted| wanted == circuit)
-                        && plugin.is_none_or(|component| {
-                            ledger
-                                .circuit(&circuit)
-                                .is_some_and(|circuit| circuit.plugin == *component)
-                        })
-                }
-                _ => false,
-            };
-            let of_tenant = |task: &TaskRecord| {
-                let asked = filter.tenant.as_ref();
-                caller.sees(&task.tenant) && asked.is_none_or(|asked| task.tenant == *asked)
-            };
-            let has_code = |task: &TaskRecord| {
-                let code = task.problem().map(|problem| &problem.code);
-                filter.code.is_none() || filter.code.as_ref() == code
-            };
-            let is_wanted = |task: &&TaskRecord| {
-                (of_tenant(task) && of_plugin(task) && has_code(task))
-                    && phase.is_none_or(|phase| phase == task.phase())
-                    && filter.since.is_none_or(|since| task.submitted_at >= since)
-                    && filter.until.is_none_or(|until| task.submitted_at < until)
-                    && before.is_none_or(|before| is_past(task, before, sort))
-            };
-            let limit = filter.limit as usize;
-            if sort == Sort::Ended {
-                let ended = ledger.finished_tasks().rev().filter(is_wanted);
-                return ended.take(limit).cloned().collect();
-            }
-            let (mut from, mut to) = (
-                (filter.since.unwrap_or(0), TaskId::from_bytes([0; 16])),
-                (
-                    filter.until.unwrap_or(Millis::MAX),
-                    TaskId::from_bytes([0; 16]),
-                ),
-            );
-            let cursor = before.map(|before| (before.at_ms, before.id));
-            match sort {
-                Sort::Oldest => from = cursor.map_or(from, |cursor| cursor.max(from)),
-                _ => to = cursor.map_or(to, |cursor| cursor.min(to)),
-            }
-            let own = (caller.role != Role::Admin).then_some(&caller.tenant);
-            let tenant = filter.tenant.as_ref().or(own);
-            let oldest_first = sort == Sort::Oldest;
-            let tasks = ledger.tasks_by_time(tenant, phase, (from, to), oldest_first);
-            tasks.filter(is_wanted).take(limit).cloned().collect()
-        })
-    }
 }
 
-/// Returns a task's sort key for this order.
-fn sort_key(task: &TaskRecord, sort: Sort) -> (Millis, TaskId) {
-    let at = match sort {
-        Sort::Newest | Sort::Oldest => task.submitted_at,
-        Sort::Ended => task.finished_at.unwrap_or(task.submitted_at),
-    };
-    (at, task.id)
-}
-
-/// Whether a task comes after a cursor in a list of this order.
-fn is_past(task: &TaskRecord, cursor: &Cursor, sort: Sort) -> bool {
-    let (task, cursor) = (sort_key(task, sort), (cursor.at_ms, cursor.id));
-    match sort {
-        Sort::Newest | Sort::Ended => task < cursor,
-        Sort::Oldest => task > cursor,
-    }
-}
-
-/// Reads a cursor. It refuses times beyond the archive's range, which the archive would answer with an error.
-fn cursor(text: &str) -> Result<Cursor, Problem> {
-    let read: Option<Cursor> = text.parse().ok();
-    let known = read.filter(|cursor| i64::try_from(cursor.at_ms).is_ok());
-    known.ok_or_else(|| {
-        Problem::new(
-            codes::request::CURSOR,
-            "`before` is not a valid cursor: use the `next` of the previous page",
-        )
-    })
-}
-
-/// Removes the detailed failures from a task's error. Lists leave them out.
-fn in_list(mut task: rest::Task) -> rest::Task {
-    task.error = task.error.map(|problem| problem.with_failures(Vec::new()));
-    task
+/// The answer for a task that does not exist, or that the caller may not see.
+pub(super) fn unknown(id: TaskId) -> Problem {
+    Problem::new(codes::task::UNKNOWN, format!("there is no task {id}"))
 }
 
 pub(super) fn unarchived(archived: &ArchivedTask) -> Result<rest::Task, Problem> {
@@ -558,26 +401,4 @@ pub(super) fn unarchived(archived: &ArchivedTask) -> Result<rest::Task, Problem>
         .map_err(|error| storage(&error, "an archived task is damaged"))?;
     sealed::conceal(archived.id, &mut task);
     Ok(task)
-}
-
-#[cfg(test)]
-mod tests {
-    //! Which cursors are accepted.
-    #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-
-    use super::*;
-
-    #[test]
-    fn a_cursor_round_trips_and_one_with_a_time_out_of_range_is_refused() {
-        let of = |at_ms| {
-            let id = TaskId::from_bytes([7; 16]);
-            cursor(&Cursor { at_ms, id }.to_string())
-        };
-        let last = u64::try_from(i64::MAX).unwrap();
-        assert_eq!(of(last).unwrap().at_ms, last);
-        for beyond in [last + 1, u64::MAX] {
-            let refused = of(beyond).unwrap_err();
-            assert!(refused.is(codes::request::CURSOR), "{refused}");
-        }
-    }
 }

@@ -3,7 +3,7 @@
 
 use aureole_api::{Problem, codes, internal::TOGETHER, rest};
 use aureole_ledger::{CircuitId, State};
-use aureole_verbs::{Caller, PutTogetherCircuit, SubmitTogether, Target};
+use aureole_verbs::{Caller, Labelled, PutTogetherCircuit, SubmitTogether, Target};
 use serde_json::Value;
 
 use super::{Desk, Handle, blocking};
@@ -17,13 +17,25 @@ impl Handle<SubmitTogether> for Desk {
     async fn handle(
         &self,
         caller: &Caller,
-        SubmitTogether(submission): SubmitTogether,
+        submission: SubmitTogether,
     ) -> Result<rest::Task, Problem> {
-        let mut submission = self.with_first_version(caller, submission).await?;
+        let labels = rest::Labels::new();
+        self.handle(caller, Labelled { submission, labels }).await
+    }
+}
+
+impl Handle<Labelled<SubmitTogether>> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        Labelled { submission, labels }: Labelled<SubmitTogether>,
+    ) -> Result<rest::Task, Problem> {
+        let mut submission = self.with_first_version(caller, submission.0).await?;
         let list = submission.input.clone();
         let inputs = rest::together_count(blocking(move || list.items().len()).await?)?;
         submission.target = self.with_params(caller, submission.target).await?;
-        self.submit(caller, submission, Some(inputs), None).await
+        self.submit(caller, Labelled { submission, labels }, Some(inputs), None)
+            .await
     }
 }
 

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::{
     CircuitId, CircuitRecord, CircuitState, Completion, Digest, PluginRecord, PluginState, Stage,
-    TaskKind, TaskPhase, TaskRecord, TenantId, Visibility,
+    TaskEntry, TaskKind, TaskPhase, TaskRecord, TenantId, Visibility,
 };
 use aureole_verbs::Caller;
 use serde_json::Value;
 
-use super::{Desk, api_problem, sealed, storage};
+use super::{Desk, api_problem, erase::erase, sealed, storage};
 
 /// Largest blob of public inputs: every row of four columns of the largest circuit, k = 18.
 const PUBLIC_INPUTS_BYTES_MAX: u64 = 32 << 20;
@@ -165,7 +165,12 @@ impl Desk {
     }
 
     /// Builds a task's document. It never contains the input.
-    pub async fn task_view(&self, record: &TaskRecord) -> Result<rest::Task, Problem> {
+    pub async fn task_view(&self, entry: &TaskEntry) -> Result<rest::Task, Problem> {
+        let record = &entry.record;
+        let labels = entry.labels.iter().map(|label| {
+            let (name, value) = label.parts();
+            (name.to_owned(), value.to_owned())
+        });
         // The circuit of an ended task may have been forgotten, unless the task has a stored proof.
         let circuit = self
             .coordinator
@@ -188,15 +193,20 @@ impl Desk {
             finished_at: record.finished_at.map(rest::Timestamp::from_millis),
             attempts: record.attempts.iter().map(attempt).collect(),
             timings_ms: timings(record),
-            processor_ms: self
-                .coordinator
-                .read(|state| state.processor_ms(&record.id)),
+            processor_ms: entry.processor_ms,
             public_inputs: None,
             together: Vec::new(),
             proof: None,
             receipt: None,
             error: None,
+            labels: labels.collect(),
+            erased_at: None,
         };
+        if let Some(at) = entry.erased_at {
+            view.error = record.problem().map(api_problem);
+            erase(&mut view, at);
+            return Ok(view);
+        }
         if let Some(problem) = record.problem() {
             let shown = match record.id.is_sealed() {
                 // Its report is encrypted.
@@ -237,7 +247,9 @@ impl Desk {
                 forgeable: forgeable == Some(true),
                 trusted_ceremony,
             });
-            let (named, inputs) = self.public_inputs(&facts.report, public_inputs).await?;
+            let flat = self.depot.get(public_inputs, PUBLIC_INPUTS_BYTES_MAX).await;
+            let flat = flat.map_err(|error| storage(&error, "the public inputs cannot be read"))?;
+            let (named, inputs) = self.public_inputs(&facts.report, &flat).await?;
             view.together = rest::ProvedInput::split(&named, inputs.unwrap_or(0));
             view.public_inputs = Some(named);
             view.receipt = record.accepted.map(|accepted| rest::TaskReceipt {
@@ -251,18 +263,13 @@ impl Desk {
     }
 
     /// Public inputs by name, and the number of inputs if they were proved together.
-    async fn public_inputs(
+    pub(super) async fn public_inputs(
         &self,
         report: &Digest,
-        public_inputs: &Digest,
+        flat: &[u8],
     ) -> Result<(rest::PublicInputs, Option<u32>), Problem> {
         let report = self.documents.get(report).await?;
         let names: Vec<rest::PublicInput> = part(&report, "public_inputs")?.unwrap_or_default();
-        let flat = self
-            .depot
-            .get(public_inputs, PUBLIC_INPUTS_BYTES_MAX)
-            .await
-            .map_err(|error| storage(&error, "the public inputs cannot be read"))?;
         let mut elements = flat.as_chunks::<32>().0.iter().map(|little_endian| {
             let mut element = *little_endian;
             element.reverse();

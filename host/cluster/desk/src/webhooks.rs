@@ -15,7 +15,10 @@ use aureole_webhooks::limits::{ANSWER_END_MAX, ATTEMPT_MAX};
 use aureole_webhooks::{Denied, Dispatcher, Notification, Progress, SendError, SigningKey};
 use tokio::time::Instant;
 
-use super::{Desk, Handle, no_history, storage, tasks::unarchived};
+use super::{
+    Desk, Handle, storage,
+    tasks::{unarchived, unknown},
+};
 use crate::post::{event_id, test_event};
 
 /// Most pending deliveries in a list. The ledger already limits the finished ones.
@@ -295,13 +298,10 @@ impl Desk {
 
     /// Returns a finished task for a webhook event, without the proof's bytes.
     pub(crate) async fn ended_task(&self, id: TaskId) -> Result<rest::Task, Problem> {
-        if let Some(record) = self.coordinator.read(|state| state.task(&id).cloned()) {
-            return self.task_view(&record).await;
+        if let Some(entry) = self.coordinator.read(|state| state.entry(&id)) {
+            return self.task_view(&entry).await;
         }
-        let unknown = || Problem::new(codes::task::UNKNOWN, format!("there is no task {id}"));
-        let archived = self.history.task(&self.coordinator, id).await;
-        let archived = archived.map_err(|error| no_history(&error))?;
-        unarchived(&archived.ok_or_else(unknown)?)
+        unarchived(&self.archived_task(id).await?.ok_or_else(|| unknown(id))?)
     }
 
     fn dispatcher(&self) -> Result<&Dispatcher, Problem> {

@@ -200,8 +200,8 @@ pub(crate) enum Reply {
         keygen_micros: u64,
         prove_micros: u64,
     },
-    /// The witness satisfies the circuit.
-    Checked { micros: u64 },
+    /// The witness satisfies the circuit. One blob: its public inputs.
+    Checked,
     /// The witness does not satisfy the circuit.
     Unsatisfied(Box<Unsatisfied>),
     /// One for each proof, and the digest of the verifying key that gave them.

@@ -5,10 +5,10 @@ use std::{mem, str::FromStr, time::Duration};
 use aureole_api::{
     Problem,
     codes::request,
-    rest::{PluginRef, TaskState, Timestamp},
+    rest::{PluginRef, TaskState, Timestamp, split_label},
 };
 use aureole_ledger::{
-    CircuitId, KeyId, Millis, TaskId, TenantId, WebhookId, WorkerId, limits::CODE_BYTES_MAX,
+    CircuitId, KeyId, Label, Millis, TaskId, TenantId, WebhookId, WorkerId, limits::CODE_BYTES_MAX,
 };
 use aureole_verbs::{ListTasks, Sort};
 use axum::{
@@ -69,13 +69,14 @@ pub(crate) struct Wait {
 }
 
 /// A query of the list of tasks.
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Page {
     state: Option<String>,
     plugin: Option<String>,
     circuit: Option<String>,
     code: Option<String>,
+    label: Option<String>,
     tenant: Option<String>,
     since: Option<String>,
     until: Option<String>,
@@ -264,6 +265,19 @@ fn page_limit(text: Option<String>) -> Result<u32, Problem> {
 // === impl Page ===
 
 impl Page {
+    /// The label that the tasks must have.
+    pub(crate) fn label(&self) -> Result<Option<Label>, Problem> {
+        let Some(text) = &self.label else {
+            return Ok(None);
+        };
+        if self.sort.as_deref() == Some("ended") {
+            return Err(refused("sort", "ended cannot be combined with label"));
+        }
+        let (name, value) = split_label(text).map_err(|why| refused("label:", why))?;
+        Ok(Some(Label::new(name, value)))
+    }
+
+    /// The other conditions.
     pub(crate) fn filter(self) -> Result<ListTasks, Problem> {
         let limit = page_limit(self.limit);
         if let Some(before) = &self.before {

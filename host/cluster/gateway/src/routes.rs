@@ -192,6 +192,12 @@ fn work() -> Vec<Row> {
         post("/api/v1/tasks/{task}", of::<SubmitTask>(), tasks::submit_to),
         delete("/api/v1/tasks/{task}", of::<CancelTask>(), tasks::cancel)
             .rpc("/aureole.v1.Tasks/CancelTask"),
+        post(
+            "/api/v1/tasks/{task}/erase",
+            of::<EraseTask>(),
+            one(|path| Ok(EraseTask { task: path.task()? })),
+        )
+        .rpc("/aureole.v1.Tasks/EraseTask"),
         get(
             "/api/v1/tasks/{task}/explain",
             of::<ExplainTask>(),

@@ -5,10 +5,12 @@ use std::time::Duration;
 use aureole_api::{
     Problem,
     codes::{node, request, task},
-    rest::{PRIORITY_MAX, Task, TaskRequest, Timestamp},
+    rest::{PRIORITY_MAX, Task, TaskRequest, Timestamp, check_labels},
 };
 use aureole_ledger::{Priority, TaskId};
-use aureole_verbs::{Caller, GetTask, Input, Perform, SubmitTask, Target, Verb, canonical_params};
+use aureole_verbs::{
+    Caller, GetTask, Input, Labelled, Perform, SubmitTask, Target, Verb, canonical_params,
+};
 use serde_json::Value;
 
 use crate::{Platform, budget::Reservation, shared::Shared};
@@ -16,20 +18,42 @@ use crate::{Platform, budget::Reservation, shared::Shared};
 /// Validates a request and converts it into a submission of `input`.
 ///
 /// # Errors
-/// `task.target`, `task.priority`, `request.id` or `params.too_large`, with the path.
+/// `task.target`, `task.priority`, `task.labels`, `request.id` or `params.too_large`, with the path.
 pub(crate) fn submission(
-    asked: TaskRequest,
+    mut asked: TaskRequest,
     input: Input,
     idempotency_key: Option<String>,
-) -> Result<SubmitTask, Problem> {
-    Ok(SubmitTask {
+) -> Result<Labelled<SubmitTask>, Problem> {
+    let labels = std::mem::take(&mut asked.labels);
+    check_labels(&labels)?;
+    let submission = SubmitTask {
         task: fresh_id(TaskId::from_bytes)?,
         priority: priority(asked.priority)?,
         deadline: asked.deadline.map(Timestamp::millis),
         target: target(asked)?,
         input,
         idempotency_key,
-    })
+    };
+    Ok(Labelled { submission, labels })
+}
+
+/// Submits a task. Without labels it uses the verb that a leader of an earlier build knows too.
+///
+/// # Errors
+/// The platform's refusal of the submission.
+pub(crate) async fn submit<V: Verb<Answer = Task>>(
+    shared: &Shared,
+    caller: &Caller,
+    labelled: Labelled<V>,
+) -> Result<Task, Problem>
+where
+    Labelled<V>: Verb<Answer = Task>,
+    dyn Platform: Perform<V> + Perform<Labelled<V>>,
+{
+    match labelled.labels.is_empty() {
+        true => shared.perform::<V>(caller, labelled.submission).await,
+        false => shared.perform::<Labelled<V>>(caller, labelled).await,
+    }
 }
 
 /// A random id for a new task or webhook. All retries use the same id, so it is created only once.
@@ -50,14 +74,15 @@ pub(crate) fn fresh_id<T>(from_bytes: impl FnOnce([u8; 16]) -> T) -> Result<T, P
 pub(crate) async fn submit_and_wait<V: Verb<Answer = Task>>(
     shared: &Shared,
     caller: &Caller,
-    submission: V,
+    submission: Labelled<V>,
     wait: Duration,
     reservation: &Reservation,
 ) -> Result<Task, Problem>
 where
-    dyn Platform: Perform<V>,
+    Labelled<V>: Verb<Answer = Task>,
+    dyn Platform: Perform<V> + Perform<Labelled<V>>,
 {
-    let task = shared.perform(caller, submission).await?;
+    let task = submit::<V>(shared, caller, submission).await?;
     // The platform has the input, so release its memory before waiting.
     reservation.release();
     if task.state.is_final() || wait.is_zero() {

@@ -39,19 +39,20 @@ const _: () = assert!(
 /// version writes for empty values. `None` for an unsupported version.
 const fn lacking(version: u16) -> Option<&'static [u8]> {
     match version {
-        LEVEL_0_VERSION => Some(&[0; 28]),
-        8 | 9 => Some(&[0; 26]),
-        10 => Some(&[0; 25]),
-        11 => Some(&[0; 24]),
-        12 => Some(&[0; 22]),
-        13 => Some(&[0; 21]),
-        14 => Some(&[0; 18]),
-        15 => Some(&[0; 17]),
-        16 => Some(&[0; 14]),
-        17 => Some(&[0; 11]),
-        18 => Some(&[0; 9]),
-        19 => Some(&[0; 6]),
-        20 | STATE_VERSION => Some(&[]),
+        LEVEL_0_VERSION => Some(&[0; 30]),
+        8 | 9 => Some(&[0; 28]),
+        10 => Some(&[0; 27]),
+        11 => Some(&[0; 26]),
+        12 => Some(&[0; 24]),
+        13 => Some(&[0; 23]),
+        14 => Some(&[0; 20]),
+        15 => Some(&[0; 19]),
+        16 => Some(&[0; 16]),
+        17 => Some(&[0; 13]),
+        18 => Some(&[0; 11]),
+        19 => Some(&[0; 8]),
+        20 => Some(&[0; 2]),
+        STATE_VERSION => Some(&[]),
         _ => None,
     }
 }
@@ -186,6 +187,7 @@ impl Command {
         let (items, max) = match self {
             Self::RenewLeases(renew) => (renew.leases.len(), RENEWALS_MAX),
             Self::ForgetTasks(forget) => (forget.tasks.len(), FORGET_MAX),
+            Self::ForgetErased(forget) => (forget.tasks.len(), FORGET_MAX),
             Self::ReleaseCircuits(release) => (release.circuits.len(), RELEASE_MAX),
             _ => (0, 0),
         };

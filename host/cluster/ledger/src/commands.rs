@@ -19,6 +19,7 @@ mod circuits;
 mod claims;
 mod cluster;
 mod endings;
+mod erasures;
 mod holders;
 mod log;
 mod measured;
@@ -51,6 +52,7 @@ pub use self::cluster::{ArchiveActs, MarkArchive, RaiseLevel, RecordAct};
 pub use self::endings::{
     ExpireLease, ExpireTask, Expiry, FailAttempt, LoseLease, OutgrowWorker, RefuseTask,
 };
+pub use self::erasures::{EraseTask, ForgetErased};
 pub use self::holders::{DismissMember, NoteMember, NoteReplaced};
 pub use self::measured::{CompleteMeasured, FailMeasured};
 pub use self::offers::OfferKey;
@@ -61,7 +63,9 @@ pub use self::settings::ConfigurePlugin;
 pub use self::shares::SetWeight;
 pub use self::sharing::{RetirePlugin, SharePlugin};
 pub use self::spares::{UseCircuit, WeighCircuit};
-pub use self::tasks::{CancelTask, ForgetTasks, Idempotency, ReserveWorker, SubmitTask};
+pub use self::tasks::{
+    CancelTask, ForgetTasks, Idempotency, ReserveWorker, SubmitLabelled, SubmitTask,
+};
 pub use self::tenants::{CreateKey, PutTenant, RevokeKey};
 pub use self::trust::TrustWorker;
 pub use self::verifying_keys::{PublishVerifyingKey, RevokeVerifyingKey};
@@ -212,6 +216,9 @@ commands! {
     ]
     level 14: [
         ReleaseCircuits,
+        SubmitLabelled at submit.now,
+        EraseTask at now,
+        ForgetErased at now,
     ]
 }
 

@@ -21,6 +21,7 @@ mod explain;
 mod fair;
 mod ids;
 mod key;
+mod label;
 mod level;
 pub mod limits;
 mod outage;
@@ -61,6 +62,7 @@ pub use ids::{
     WebhookId, WorkerId,
 };
 pub use key::KeyRecord;
+pub use label::Label;
 pub use level::{LEVEL, RESTORE_LEVEL, ROOM_LEVEL};
 pub use outage::Outage;
 pub use outcome::{LogLeaf, Outcome, Refusal};
@@ -71,7 +73,7 @@ pub use problem::{Problem, codes};
 pub use published::{Revocation, VerifyingKeyName, VerifyingKeyVersion};
 pub use quota::{CORE_WINDOW_MS, Holdings, PendingUploads, QuotaItem, Quotas, Usage};
 pub use settings::{Naming, PluginSettings, compare_defaults};
-pub use state::{CeremonyParams, NAME_OWNERS_LEVEL, State, Submitted};
+pub use state::{CeremonyParams, NAME_OWNERS_LEVEL, State, Submitted, TaskEntry};
 pub use steady::{Reading, SteadyClock};
 pub use task::{
     Accepted, Attempt, Lease, Priority, Reservation, Stage, TaskKind, TaskPhase, TaskRecord,

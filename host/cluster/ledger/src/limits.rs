@@ -77,6 +77,10 @@ pub const RENEWALS_MAX: usize = 64;
 /// Tasks forgotten by one command, at 16 bytes each.
 pub const FORGET_MAX: usize = 128;
 
+/// Erasures that wait for the archive, which takes them every five seconds. A list of tasks copies
+/// them, in well under a millisecond.
+pub const ERASURES_MAX: u64 = 10_000;
+
 /// Circuits released by one command, at 21 bytes each. The leader asks the archive about as many in a round.
 pub const RELEASE_MAX: usize = 128;
 

@@ -155,6 +155,8 @@ pub enum Outcome {
     CertificatesNoted,
     /// The circuits that were unchanged are released.
     CircuitsReleased,
+    /// The task is erased, by this command or an earlier one.
+    TaskErased,
 }
 
 /// A leaf that a command appended to the log of proofs.
@@ -404,6 +406,15 @@ pub enum Refusal {
         /// How to make room.
         advice: String,
     },
+    /// The task has not finished, or is an inspection or a preparation.
+    #[error("task {0} cannot be erased: it is not a finished proving task")]
+    NotErasable(TaskId),
+    /// Too many erasures wait for the archive.
+    #[error("{max} erased tasks wait for the archive; try again later")]
+    ErasuresWait {
+        /// The most that may wait.
+        max: u64,
+    },
 }
 
 // === impl Refusal ===
@@ -449,6 +460,8 @@ impl Refusal {
             Self::KeyExists(_) => "key.exists",
             Self::VersionTaken { .. } => "plugin.version_immutable",
             Self::PublicNameTaken { .. } => "plugin.public_name_taken",
+            Self::NotErasable(_) => "task.not_erasable",
+            Self::ErasuresWait { .. } => "node.archive_behind",
         }
     }
 }

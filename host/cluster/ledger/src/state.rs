@@ -9,6 +9,7 @@ mod ceremonies;
 mod depths;
 mod index;
 mod key_names;
+mod labelled;
 mod listed;
 mod name_owners;
 mod outbox;
@@ -25,9 +26,12 @@ use aureole_receipts::Tree;
 use serde::{Deserialize, Serialize};
 
 use self::catalogue::Catalogue;
+pub use self::ceremonies::CeremonyParams;
 use self::index::Index;
 pub(crate) use self::index::LeasedResources;
 pub(crate) use self::key_names::KeyNames;
+use self::labelled::LabelIndex;
+pub use self::labelled::TaskEntry;
 pub use self::listed::Submitted;
 pub use self::name_owners::NAME_OWNERS_LEVEL;
 pub(crate) use self::outbox::OutboxFacts;
@@ -45,7 +49,7 @@ use crate::commands::{LogBranch, OfferKey, SharedService};
 use crate::denylist::Holders;
 use crate::{
     ArchiveMark, AttemptRef, CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest, KeyId,
-    KeyRecord, Millis, PluginRecord, PluginSettings, Priority, ProvingSpeed, Reservation,
+    KeyRecord, Label, Millis, PluginRecord, PluginSettings, Priority, ProvingSpeed, Reservation,
     Revocation, Signer, TaskId, TaskKind, TaskPhase, TaskRecord, TenantId, TenantRecord,
     TrustRecord, Usage, WebhookId, WebhookStatus, WorkerId,
 };
@@ -139,15 +143,10 @@ pub(crate) struct Facts {
     pub(crate) holders: Holders,
     /// The owners that shared names stand for.
     pub(crate) name_owners: name_owners::NameOwners,
-}
-
-/// A ceremony's public parameters, for circuits of up to 2^k rows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CeremonyParams {
-    /// The parameters have 2^k points.
-    pub k: u32,
-    /// The blob that contains the parameters.
-    pub digest: Digest,
+    /// The labels of the tasks in `tasks` that have any.
+    pub(crate) labels: BTreeMap<TaskId, Shared<Vec<Label>>>,
+    /// When each task was erased, until the archive has the task in its erased form.
+    pub(crate) erasures: BTreeMap<TaskId, Millis>,
 }
 
 /// The ledger's state: everything that was ever accepted and not forgotten.
@@ -158,6 +157,7 @@ pub struct State {
     outbox: OutboxIndex,
     spares: SpareIndex,
     catalogue: Catalogue,
+    labelled: LabelIndex,
 }
 
 impl PartialEq for State {
@@ -187,12 +187,14 @@ impl State {
         let outbox = OutboxIndex::of(&facts.outbox);
         let spares = SpareIndex::of(&facts);
         let catalogue = Catalogue::of(&facts);
+        let labelled = LabelIndex::of(&facts);
         Self {
             facts,
             index,
             outbox,
             spares,
             catalogue,
+            labelled,
         }
     }
 
@@ -468,7 +470,14 @@ impl State {
         if let Some(task) = self.facts.tasks.get_mut(id) {
             let task = task.to_mut();
             self.index.remove(task);
+            let before = task.phase();
             change(task);
+            if task.phase() != before
+                && let Some(labels) = self.facts.labels.get(id)
+            {
+                self.labelled.remove(task, before, labels);
+                self.labelled.insert(task, labels);
+            }
             let held = self.facts.reservation.as_ref();
             if held.is_some_and(|held| held.task == *id) && task.phase() != TaskPhase::Queued {
                 self.facts.reservation = None;
@@ -482,6 +491,7 @@ impl State {
 
     /// Drops a task, and remembers its idempotency key until a time.
     pub(crate) fn remove_task(&mut self, id: &TaskId, key_until: Millis) -> bool {
+        self.remove_labels(id);
         let Some(task) = self.facts.tasks.remove(id) else {
             return false;
         };

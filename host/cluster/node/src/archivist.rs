@@ -8,6 +8,7 @@
 //! removed elsewhere, by each member's upkeep.
 
 mod copies;
+mod erasures;
 mod import;
 mod release;
 mod sweep;
@@ -18,12 +19,13 @@ use std::time::Duration;
 use aureole_coordinator::Coordinator;
 use aureole_ledger::commands::{ArchiveActs, ForgetTasks, MarkArchive};
 use aureole_ledger::limits::AUDIT_BATCH;
-use aureole_ledger::{ArchiveMark, AuditEntry, Millis, Outcome, State, TaskKind, TaskRecord};
+use aureole_ledger::{ArchiveMark, AuditEntry, Millis, Outcome, State, TaskEntry, TaskKind};
 use aureole_store::{Archive as _, ArchivedAct, ArchivedTask};
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::copies::Copies;
+use self::erasures::move_erased;
 use self::import::import;
 use self::release::Releaser;
 use self::sweep::Sweeper;
@@ -169,9 +171,15 @@ impl Archiver {
             if !move_acts(&round).await {
                 return self.start_backoff();
             }
+            let erased = move_erased(&round).await;
+            if erased == BatchOutcome::Failed {
+                return self.start_backoff();
+            }
             match move_batch(&round).await {
-                BatchOutcome::More => self.reset_backoff(),
-                BatchOutcome::Nothing => break self.reset_backoff(),
+                BatchOutcome::Nothing if erased == BatchOutcome::Nothing => {
+                    break self.reset_backoff();
+                }
+                BatchOutcome::More | BatchOutcome::Nothing => self.reset_backoff(),
                 BatchOutcome::Failed => return self.start_backoff(),
             }
         }
@@ -397,7 +405,7 @@ async fn move_batch(round: &Round<'_>) -> BatchOutcome {
     let desk = round.desk;
     let now = desk.coordinator.now();
     let keep = desk.history.ledger_tasks();
-    let batch: Vec<TaskRecord> = desk.coordinator.read(|state| {
+    let batch: Vec<TaskEntry> = desk.coordinator.read(|state| {
         let finished = state.finished_count();
         (0_u64..)
             .zip(state.finished_tasks())
@@ -406,7 +414,7 @@ async fn move_batch(round: &Round<'_>) -> BatchOutcome {
                 age >= KEEP_MS || finished - index > keep
             })
             .take(BATCH_MAX)
-            .map(|(_, task)| task.clone())
+            .map(|(_, task)| state.entry_of(task))
             .collect()
     });
     if batch.is_empty() {
@@ -415,10 +423,10 @@ async fn move_batch(round: &Round<'_>) -> BatchOutcome {
     // A task that cannot be rendered cannot be archived. It stays in the ledger without blocking
     // the others.
     let (is_full, mut moved, mut rows) = (batch.len() == BATCH_MAX, Vec::new(), Vec::new());
-    for record in batch {
-        if let Some(row) = row(desk, &record).await {
+    for entry in batch {
+        if let Some(row) = row(desk, &entry).await {
             rows.push(row);
-            moved.push(record);
+            moved.push(entry);
         }
     }
     if rows.is_empty() {
@@ -473,8 +481,8 @@ fn act_row(entry: &AuditEntry) -> Option<ArchivedAct> {
     })
 }
 
-async fn forget(coordinator: &Coordinator, batch: &[TaskRecord]) -> bool {
-    let tasks = batch.iter().map(|record| record.id).collect();
+async fn forget(coordinator: &Coordinator, batch: &[TaskEntry]) -> bool {
+    let tasks = batch.iter().map(|entry| entry.record.id).collect();
     let now = coordinator.now();
     let forgotten = coordinator.propose(ForgetTasks { tasks, now }).await;
     if let Err(error) = &forgotten {
@@ -487,8 +495,9 @@ async fn forget(coordinator: &Coordinator, batch: &[TaskRecord]) -> bool {
     forgotten.is_ok()
 }
 
-async fn row(desk: &Desk, record: &TaskRecord) -> Option<ArchivedTask> {
-    let view = match desk.task_view(record).await {
+async fn row(desk: &Desk, entry: &TaskEntry) -> Option<ArchivedTask> {
+    let record = &entry.record;
+    let view = match desk.task_view(entry).await {
         Ok(view) => view,
         Err(problem) => {
             tracing::error!(task = %record.id, %problem, "a task cannot be archived");

@@ -276,10 +276,14 @@ where
         {
             return Ok(*answer);
         }
+        let erased = TaskCache::erased_by(&verb);
         let answer = match self.first_party.count() {
             0 => self.at_leader(caller, verb).await?,
             _ => Box::pin(self.with_first_party(caller, verb)).await?,
         };
+        if let Some(task) = erased {
+            self.task_cache.hide(task).await;
+        }
         if let Some(task) = TaskCache::whole_task::<V>(&answer) {
             self.note_accepted(caller);
             self.task_cache.keep(caller, task);

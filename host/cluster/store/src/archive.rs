@@ -4,8 +4,8 @@
 //!
 //! There are two implementations of one trait: a SQLite file on each coordinator, or PostgreSQL.
 //! When `put_tasks` returns, the tasks are on disk, and the ledger may remove them. Storing a task
-//! again changes nothing, because finished tasks never change. Pages are ordered by the time of
-//! submission, and their cursor stays valid while tasks are added and removed.
+//! again changes nothing, except that its erased form replaces the whole one. Pages are ordered by the
+//! time of submission, and their cursor stays valid while tasks are added and removed.
 
 #[cfg(feature = "services")]
 mod postgres;
@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_ledger::{ArchiveMark, Digest, TaskId};
+use aureole_ledger::{ArchiveMark, Digest, Label, TaskId};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -39,11 +39,12 @@ pub type SharedArchive = Arc<dyn Archive>;
 /// Obligations of an implementation:
 /// - what [`put_tasks`](Archive::put_tasks) answered is on disk and survives a kill and a power cut;
 /// - all tasks of one call are stored or none; a task that is there stays as it is;
+/// - but an erased task replaces the document that is there, and its labels go;
 /// - every call answers within a few seconds, whatever became of the database;
 /// - an error tells by [`ArchiveError::is_outage`] whether trying again later may help.
 #[async_trait]
 pub trait Archive: Send + Sync + fmt::Debug + 'static {
-    /// Stores finished tasks, all or none; those that are there already stay as they are.
+    /// Stores finished tasks, all or none; only an erased one replaces one that is there.
     async fn put_tasks(&self, tasks: &[ArchivedTask]) -> Result<(), ArchiveError>;
 
     /// A finished task.
@@ -150,7 +151,7 @@ pub struct ArchivedTask {
     pub submitted_at_ms: u64,
     /// When it ended, milliseconds since 1970.
     pub finished_at_ms: u64,
-    /// What the API shows of it. Never an input.
+    /// What the API shows of it. Never an input. The archive reads its `labels` and `erased_at`.
     pub document: Value,
 }
 
@@ -191,6 +192,8 @@ pub struct TaskFilter {
     pub circuit: Option<String>,
     /// Only those that failed with this code.
     pub code: Option<String>,
+    /// Only those with this label.
+    pub label: Option<Label>,
     /// Only those submitted at this time or later, milliseconds since 1970.
     pub since_ms: Option<u64>,
     /// Only those submitted before this time, milliseconds since 1970.
@@ -337,6 +340,24 @@ pub async fn open_archive(place: &ArchivePlace) -> Result<SharedArchive, Archive
         #[cfg(feature = "services")]
         ArchivePlace::Postgres(config) => Arc::new(PostgresArchive::open(config).await?),
     })
+}
+
+// === impl ArchivedTask ===
+
+impl ArchivedTask {
+    /// Whether this is what remains of an erased task.
+    fn is_erased(&self) -> bool {
+        self.document.get("erased_at").is_some()
+    }
+
+    /// Its labels, as the table `task_labels` has them.
+    fn labels(&self) -> impl Iterator<Item = String> {
+        let labels = self.document.get("labels").and_then(Value::as_object);
+        labels.into_iter().flatten().filter_map(|(name, value)| {
+            let label = Label::new(name, value.as_str()?);
+            Some(rows::stored_text(label.as_str()))
+        })
+    }
 }
 
 // === impl ArchivePlace ===

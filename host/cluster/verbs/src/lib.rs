@@ -16,6 +16,7 @@ mod gateway;
 mod input;
 mod key;
 mod keys;
+mod labelled;
 mod plugins;
 mod proofs;
 mod rollout;
@@ -42,6 +43,7 @@ pub use key::{ApiKey, KeyHash, KeyHashError};
 pub use keys::{
     GetCircuitKey, GetVerifyingKey, ListVerifyingKeys, PublishVerifyingKey, RevokeVerifyingKey,
 };
+pub use labelled::{Labelled, ListLabelled};
 pub use plugins::{GetPlugin, ListPlugins, ListVersions, PutPlugin, RetirePlugin, SharePlugin};
 pub use proofs::{
     Claim, Expected, GetProofFile, GetReceipt, GetStatement, ReadLog, Statement, StatementField,
@@ -52,8 +54,8 @@ pub use rollout::{
 };
 pub use sealed::{OpenProof, RunPlugin, SubmitSealed, TaskKey};
 pub use tasks::{
-    CancelTask, ExplainTask, GetProof, GetTask, ListTasks, Seen, Sort, SubmitTask, Target,
-    WatchTask,
+    CancelTask, EraseTask, ExplainTask, GetProof, GetTask, ListTasks, Seen, Sort, SubmitTask,
+    Target, WatchTask,
 };
 pub use tenants::{
     CreateApiKey, CreatedKey, GetApiKey, GetBill, GetMe, GetOverview, GetTenant, GetUsage,
@@ -217,13 +219,17 @@ verbs! {
         CheckInput,
         SubmitTask,
         SubmitTogether,
+        Labelled<SubmitTask>,
+        Labelled<SubmitTogether>,
         SubmitSealed,
         OpenProof,
         RunPlugin,
         GetTask,
         WatchTask,
         ListTasks,
+        ListLabelled,
         CancelTask,
+        EraseTask,
         ExplainTask,
         GetProof,
         GetProofFile,

@@ -123,7 +123,7 @@ pub enum Sort {
     Newest,
     /// The oldest submission first.
     Oldest,
-    /// The task that ended last comes first, and unfinished tasks are left out. The tenant is the
+    /// The task that ended last comes first, and unfinished and erased tasks are left out. The tenant is the
     /// only filter that this order allows.
     Ended,
 }
@@ -137,6 +137,13 @@ pub struct CancelTask {
     /// The condition for the change.
     #[serde(default, skip_serializing_if = "Condition::is_any")]
     pub only_if: Condition,
+}
+
+/// Erases the proof, public inputs and labels of a finished task. Erasing it again succeeds.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct EraseTask {
+    /// The task.
+    pub task: TaskId,
 }
 
 /// Explains why a task waits, and estimates for how long.
@@ -299,6 +306,12 @@ impl Verb for ListTasks {
 impl Verb for CancelTask {
     type Answer = Task;
     const NAME: &'static str = "cancel";
+    const ROLES: Roles = USERS;
+}
+
+impl Verb for EraseTask {
+    type Answer = Task;
+    const NAME: &'static str = "erase";
     const ROLES: Roles = USERS;
 }
 

@@ -64,6 +64,7 @@ fn query(options: List) -> anyhow::Result<TaskQuery> {
         plugin: options.plugin,
         circuit: options.circuit,
         code: options.code,
+        label: options.label,
         tenant: options.tenant,
         since: options.since.map(instant).transpose()?,
         until: options.until.map(instant).transpose()?,

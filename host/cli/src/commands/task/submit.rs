@@ -7,7 +7,7 @@ use anyhow::{Context as _, ensure};
 use aureole_client::rest::{BATCH_TASKS_MAX, BatchItem, BatchReport, TaskRequest};
 use aureole_client::{Client, Error, Problem, json};
 
-use crate::arguments::Submit;
+use crate::arguments::{Submit, labels};
 use crate::commands::{Context, prove, read_json};
 use crate::{files, print};
 
@@ -39,6 +39,7 @@ pub(super) async fn run(context: &Context, options: Submit) -> anyhow::Result<Ex
         input: read_json(input)?,
         priority: options.priority,
         deadline: options.deadline.map(prove::deadline).transpose()?,
+        labels: labels(&options.label)?,
         ..TaskRequest::default()
     };
     if circuit.starts_with("cir_") {

@@ -43,6 +43,7 @@ class ProveOptions(TypedDict, total=False):
     params: Any
     priority: int | None
     deadline: datetime | str | None
+    labels: Mapping[str, str] | None
     idempotency_key: str | None
 
 
@@ -172,7 +173,7 @@ class AsyncAureole(AsyncRequests):
 
     async def check(self, circuit: Reference, input: Any, reveal: bool = False) -> types.CheckReport:
         """Checks whether an input satisfies a circuit, without creating a task. The report is true in an
-        `if` only if it does."""
+        `if` only if it does, and then has the `public_inputs`."""
         path, body = f"/circuits/{segment(circuit)}/check", {"input": input, "reveal": reveal}
         return await self._json(types.CheckReport, "POST", path, body=body, patience=WORK_MAX)
 
@@ -199,7 +200,7 @@ class AsyncAureole(AsyncRequests):
     async def revoke_verifying_key(self, circuit: Reference, reason: str) -> types.CircuitKey:
         """Revokes a circuit's key: all proofs under it become invalid. This cannot be undone."""
         path = f"/circuits/{segment(circuit)}/revocation"
-        return await self._json(types.CircuitKey, "POST", path, body={"reason": reason})
+        return await self._json(types.CircuitKey, "POST", path, body={"reason": reason}, patience=WORK_MAX)
 
     # Tasks
 
@@ -212,15 +213,19 @@ class AsyncAureole(AsyncRequests):
         params: Any = None,
         priority: int | None = None,
         deadline: datetime | str | None = None,
+        labels: Mapping[str, str] | None = None,
         idempotency_key: str | None = None,
     ) -> types.Task:
         """Submits a task for a `plugin` with its `params`, or for a `circuit`, without waiting for its proof.
 
         `priority` is 0 to 9; tasks with 9 run first. After `deadline` an unfinished task fails. Repeating a
         request with the same `idempotency_key` creates no second task. By default each call has a new key.
+        `labels` are your own references, such as `{"order": "7"}`. `tasks(label="order=7")` finds them.
         """
         circuit = circuit and identifier(circuit)
-        body = given(plugin=plugin, circuit=circuit, params=params, priority=priority, deadline=deadline)
+        body = given(
+            plugin=plugin, circuit=circuit, params=params, priority=priority, deadline=deadline, labels=labels
+        )
         key = idempotency_key or _fresh_key()
         return await self._json(types.Task, "POST", "/tasks", body={**body, "input": input}, key=key)
 
@@ -329,6 +334,10 @@ class AsyncAureole(AsyncRequests):
         """Cancels a task."""
         return await self._json(types.Task, "DELETE", f"/tasks/{segment(task)}")
 
+    async def erase(self, task: Reference) -> types.Task:
+        """Erases the proof, public inputs and labels of a finished task for good. Returns what remains."""
+        return await self._json(types.Task, "POST", f"/tasks/{segment(task)}/erase")
+
     async def explain(self, task: Reference) -> types.Explanation:
         """Explains why a task waits, with an estimate of the time."""
         return await self._json(types.Explanation, "GET", f"/tasks/{segment(task)}/explain")
@@ -342,15 +351,17 @@ class AsyncAureole(AsyncRequests):
         """The proof of a finished task. The client checks its digest. Raises `TaskUnfinished` if the task
         has not ended, and `TaskFailed` if it ended without a proof."""
         found = await self.task(task)
-        if found.proof is None:
+        # The node refuses an erased task's proof with `task.erased`.
+        if found.proof is None and found.erased_at is None:
             if found.state in FINAL:
                 raise TaskFailed(found)
             message = f"the task {found.id} is {found.state} and has no proof yet: call `wait` first"
             raise TaskUnfinished(message, found.id, found)
         proof = await self._call("GET", f"/tasks/{segment(task)}/proof")
         digest = hashlib.sha256(proof).hexdigest()
-        if digest != found.proof.digest:
-            raise BadResponse(f"the proof has the digest {digest}, expected {found.proof.digest}")
+        expected = found.proof and found.proof.digest
+        if digest != expected:
+            raise BadResponse(f"the proof has the digest {digest}, expected {expected}")
         return proof
 
     async def verify(

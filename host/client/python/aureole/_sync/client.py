@@ -14,7 +14,18 @@ from typing import TYPE_CHECKING, Any, TypedDict
 
 from .. import types
 from .._document import Document, document
-from .._encode import Bytes, PublicInputs, Reference, claim, elements, given, identifier, plugin_path, segment
+from .._encode import (
+    Bytes,
+    PublicInputs,
+    Reference,
+    alternatives,
+    claim,
+    elements,
+    given,
+    identifier,
+    plugin_path,
+    segment,
+)
 from ..errors import AureoleError, BadResponse, TaskFailed, TaskUnfinished
 from .requests import FINAL, POLL_MIN, Requests, Following
 from .transport import read_file, sleep
@@ -33,6 +44,7 @@ class ProveOptions(TypedDict, total=False):
     params: Any
     priority: int | None
     deadline: datetime | str | None
+    labels: Mapping[str, str] | None
     idempotency_key: str | None
 
 
@@ -162,7 +174,7 @@ class Aureole(Requests):
 
     def check(self, circuit: Reference, input: Any, reveal: bool = False) -> types.CheckReport:
         """Checks whether an input satisfies a circuit, without creating a task. The report is true in an
-        `if` only if it does."""
+        `if` only if it does, and then has the `public_inputs`."""
         path, body = f"/circuits/{segment(circuit)}/check", {"input": input, "reveal": reveal}
         return self._json(types.CheckReport, "POST", path, body=body, patience=WORK_MAX)
 
@@ -189,7 +201,7 @@ class Aureole(Requests):
     def revoke_verifying_key(self, circuit: Reference, reason: str) -> types.CircuitKey:
         """Revokes a circuit's key: all proofs under it become invalid. This cannot be undone."""
         path = f"/circuits/{segment(circuit)}/revocation"
-        return self._json(types.CircuitKey, "POST", path, body={"reason": reason})
+        return self._json(types.CircuitKey, "POST", path, body={"reason": reason}, patience=WORK_MAX)
 
     # Tasks
 
@@ -202,15 +214,19 @@ class Aureole(Requests):
         params: Any = None,
         priority: int | None = None,
         deadline: datetime | str | None = None,
+        labels: Mapping[str, str] | None = None,
         idempotency_key: str | None = None,
     ) -> types.Task:
         """Submits a task for a `plugin` with its `params`, or for a `circuit`, without waiting for its proof.
 
         `priority` is 0 to 9; tasks with 9 run first. After `deadline` an unfinished task fails. Repeating a
         request with the same `idempotency_key` creates no second task. By default each call has a new key.
+        `labels` are your own references, such as `{"order": "7"}`. `tasks(label="order=7")` finds them.
         """
         circuit = circuit and identifier(circuit)
-        body = given(plugin=plugin, circuit=circuit, params=params, priority=priority, deadline=deadline)
+        body = given(
+            plugin=plugin, circuit=circuit, params=params, priority=priority, deadline=deadline, labels=labels
+        )
         key = idempotency_key or _fresh_key()
         return self._json(types.Task, "POST", "/tasks", body={**body, "input": input}, key=key)
 
@@ -319,6 +335,10 @@ class Aureole(Requests):
         """Cancels a task."""
         return self._json(types.Task, "DELETE", f"/tasks/{segment(task)}")
 
+    def erase(self, task: Reference) -> types.Task:
+        """Erases the proof, public inputs and labels of a finished task for good. Returns what remains."""
+        return self._json(types.Task, "POST", f"/tasks/{segment(task)}/erase")
+
     def explain(self, task: Reference) -> types.Explanation:
         """Explains why a task waits, with an estimate of the time."""
         return self._json(types.Explanation, "GET", f"/tasks/{segment(task)}/explain")
@@ -332,15 +352,17 @@ class Aureole(Requests):
         """The proof of a finished task. The client checks its digest. Raises `TaskUnfinished` if the task
         has not ended, and `TaskFailed` if it ended without a proof."""
         found = self.task(task)
-        if found.proof is None:
+        # The node refuses an erased task's proof with `task.erased`.
+        if found.proof is None and found.erased_at is None:
             if found.state in FINAL:
                 raise TaskFailed(found)
             message = f"the task {found.id} is {found.state} and has no proof yet: call `wait` first"
             raise TaskUnfinished(message, found.id, found)
         proof = self._call("GET", f"/tasks/{segment(task)}/proof")
         digest = hashlib.sha256(proof).hexdigest()
-        if digest != found.proof.digest:
-            raise BadResponse(f"the proof has the digest {digest}, expected {found.proof.digest}")
+        expected = found.proof and found.proof.digest
+        if digest != expected:
+            raise BadResponse(f"the proof has the digest {digest}, expected {expected}")
         return proof
 
     def verify(
@@ -366,16 +388,26 @@ class Aureole(Requests):
         *,
         circuit: Reference | None = None,
         key: str | None = None,
+        keys: Iterable[str] | None = None,
+        key_name: str | None = None,
         public_inputs: PublicInputs | None = None,
+        one_of: Mapping[str, Iterable[Any]] | None = None,
     ) -> types.FileVerdict:
         """Verifies a proof file, given as its bytes, its text or its parsed JSON. Name the `circuit` that you
-        expect, or the digest of its `key`. `public_inputs` are values that the proof must have. The verdict
-        is true only if the proof is valid, and then has all `public_inputs`."""
+        expect, the digest of its `key`, several digests as `keys`, or a published `key_name`. `public_inputs`
+        are values that the proof must have. `one_of` lists the values of which a public input must have one.
+        An empty list is an error. The verdict is true only if the proof is valid, and then has all
+        `public_inputs` and the `key_digest` that matched."""
+        if isinstance(keys, str):
+            raise TypeError("`keys` is a list of digests: give one digest as `key`")
         body = given(
             file=file if isinstance(file, (str, Mapping)) else bytes(file).decode(errors="replace"),
             circuit=None if circuit is None else identifier(circuit),
             key=key,
+            keys=None if keys is None else list(keys),
+            key_name=key_name,
             public_inputs=elements(public_inputs or {}),
+            one_of=alternatives(one_of) if one_of else None,
         )
         path = "/proofs/verify:file"
         return self._json(types.FileVerdict, "POST", path, body=body, patience=WORK_MAX)

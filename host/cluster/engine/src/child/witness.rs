@@ -1,13 +1,11 @@
 //! A witness in the prover process: how it arrives, how its second phase is fetched, and its check.
 
-use std::time::Instant;
-
 use aureole_ir::{CheckedCircuit, FieldElement, Witness};
 use aureole_prover::{Fault, Unsatisfied};
 
 use super::loaded::Loaded;
 use super::process::{Connection, wipe, wipe_witness};
-use super::{micros, plain, take};
+use super::take;
 use crate::frame::Blobs;
 use crate::lent::{ReceivedBytes, SharedMemorySlices};
 use crate::message::{Reply, Request};
@@ -102,13 +100,11 @@ pub(super) fn judge(
         wipe_witness(&mut witness);
         witness = whole?.map_values(ReceivedBytes::from);
     }
-    let start = Instant::now();
+    let public_inputs = witness.public_inputs.clone();
     let result = check(circuit, &witness);
     wipe_witness(&mut witness);
     result.map_err(unsatisfied_reply)?;
-    Ok(plain(Reply::Checked {
-        micros: micros(start.elapsed()),
-    }))
+    Ok((Reply::Checked, vec![public_inputs]))
 }
 
 pub(super) fn unsatisfied_reply(unsatisfied: Unsatisfied) -> Reply {

@@ -259,14 +259,14 @@ impl Session {
         }
     }
 
-    /// Checks a witness against the circuit; returns the time it took.
+    /// Checks a witness against the circuit; returns its public inputs, as a proof has them.
     ///
     /// # Errors
     /// As [`Session::prove`].
     pub async fn check<'w>(
         &mut self,
         witness: impl Into<WitnessSource<'w>>,
-    ) -> Result<Result<Duration, Unsatisfied>, Error> {
+    ) -> Result<Result<Vec<u8>, Unsatisfied>, Error> {
         let witness = witness.into();
         let request = Request::Check {
             circuit: self.key(),
@@ -285,7 +285,7 @@ impl Session {
         annotations: &[u8],
         witness: impl Into<WitnessSource<'w>>,
         values: Values,
-    ) -> Result<Result<Duration, Unsatisfied>, Error> {
+    ) -> Result<Result<Vec<u8>, Unsatisfied>, Error> {
         let witness = witness.into();
         let request = Request::Diagnose {
             circuit: self.key(),
@@ -300,14 +300,14 @@ impl Session {
         &mut self,
         request: &Request,
         blobs: &[&[u8]],
-    ) -> Result<Result<Duration, Unsatisfied>, Error> {
+    ) -> Result<Result<Vec<u8>, Unsatisfied>, Error> {
         let during = "the check of the witness";
         let limit = self.inner.config.prove_timeout;
         match self
             .call(request, blobs, during, limit, &mut |_| {})
             .await?
         {
-            (Reply::Checked { micros }, _) => Ok(Ok(Duration::from_micros(micros))),
+            (Reply::Checked, mut blobs) if blobs.len() == 1 => Ok(Ok(blobs.remove(0))),
             (Reply::Unsatisfied(unsatisfied), _) => Ok(Err(Unsatisfied(*unsatisfied))),
             _ => Err(self.lease.unexpected(during)),
         }

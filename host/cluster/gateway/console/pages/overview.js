@@ -103,6 +103,10 @@ const failures = (recent) => {
     refused.length > 0 && [h("h3", {}, "Refused inputs and plugins"), byCode(refused, "Refusals of the last hour by code")]];
 };
 
+// A task's labels, each as a link to the tasks that have it.
+export const labels = (task) => Object.entries(task.labels ?? {}).map(([name, value]) =>
+  h("div", {}, link(`${name}=${value}`, `tasks?label=${encodeURIComponent(`${name}=${value}`)}`)));
+
 export const newest = (tasks) => table("Tasks", [
   ["Task", (task) => link(short(task.id), `tasks/${task.id}`)],
   ["State", (task) => badge(task.state)],
@@ -113,6 +117,7 @@ export const newest = (tasks) => table("Tasks", [
   ["Submitted", (task) => when(task.submitted_at)],
   ["Took", (task) => span(task.timings_ms?.total), "right"],
   ["Error", (task) => (task.error ? h("code", {}, task.error.code) : "")],
+  ...(tasks.some((task) => task.labels || task.erased_at) ? [["Labels", (task) => (task.erased_at ? badge("erased") : labels(task)), "wide"]] : []),
 ], tasks, "No tasks.");
 
 export const show = async (context) => {

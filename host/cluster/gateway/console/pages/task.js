@@ -1,13 +1,13 @@
 // The page of one task: first what it proved or why it failed, then its stages live and why it waits.
 
-import { blob, events, get, optional, remove, text } from "../api.js";
+import { blob, events, get, optional, post, remove, text } from "../api.js";
 import { h, prose, put } from "../dom.js";
 import { bytes, counted, number, short, span, when, words } from "../format.js";
 import { claim, readable } from "../reading.js";
 import { ask, badge, button, copyable, doing, facts, folded, heading, link, problemBox, revocation, save, say, section, table, unseen } from "../ui.js";
 import { onChain } from "./circuit.js";
 import { failures } from "./failures.js";
-import { isRefused, STAGES } from "./overview.js";
+import { isRefused, labels, STAGES } from "./overview.js";
 import { verification } from "./verification.js";
 
 const isFinal = (task) => ["done", "failed", "cancelled"].includes(task.state);
@@ -155,9 +155,15 @@ const failureSection = (task, context) => section(isRefused(task) ? "Why it was 
   task.error.failures?.length > 0 && failures(task.error.failures),
   isInForm(task, context.drafts.get(task.circuit)) && h("p", {}, link("Back to the form", `circuits/${task.circuit}`), ", which still has your values."));
 
-const acts = (task, context) => !isFinal(task) && context.may("admin", "author", "submitter")
-  && button("Cancel", () => ask("Cancel this task?", "The proof is stopped, and the input is deleted. This cannot be undone.", "Cancel the task",
-    () => remove(`tasks/${task.id}`, context.signal)), "danger");
+const cancelling = (task, { signal }) =>
+  button("Cancel", () => ask("Cancel this task?", "The proof is stopped, and the input is deleted. This cannot be undone.", "Cancel the task",
+    () => remove(`tasks/${task.id}`, signal)), "danger");
+
+const erasing = (task, { signal }) => task.kind === "prove" && !task.erased_at
+  && button("Erase", () => ask("Erase this task?", "Its proof, public inputs, receipt and labels are deleted. This cannot be undone.", "Erase the task",
+    () => post(`tasks/${task.id}/erase`, undefined, signal)), "danger");
+
+const acts = (task, context) => context.may("admin", "author", "submitter") && (isFinal(task) ? erasing : cancelling)(task, context);
 
 // Reports each change of a task at once. The page also polls, and shows the errors of a node that is away.
 const follow = async (id, changed, isOver, signal) => {
@@ -203,8 +209,10 @@ export const show = async (context) => {
       ["Plugin", task.plugin && link(task.plugin.length > 40 ? short(task.plugin) : task.plugin, `plugins/${encodeURIComponent(task.plugin)}`)],
       ["Circuit", task.circuit && copyable("the circuit's id", link(task.circuit, `circuits/${task.circuit}`))],
       ["Tenant", task.tenant], ["Priority", task.priority], ["Submitted", when(task.submitted_at)],
-      ["Deadline", task.deadline && when(task.deadline)], ["Ended", task.finished_at && when(task.finished_at)]));
+      ["Deadline", task.deadline && when(task.deadline)], ["Ended", task.finished_at && when(task.finished_at)],
+      ["Labels", task.labels && labels(task)]));
     put(answer, revocation(revoked, "This proof is not valid."), task.state === "failed" && task.error && failureSection(task, context),
+      task.erased_at && h("p", { id: "erased" }, "This task's proof, public inputs and labels were erased: ", when(task.erased_at), "."),
       task.proof && proved(task, sources, context, revoked));
     put(rest, section("Attempts", attempts(task)), isFinal(task) && folded("Task as JSON", task));
   });

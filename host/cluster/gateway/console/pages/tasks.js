@@ -9,7 +9,7 @@ const REFRESH = 3_000;
 const LIMIT = 50;
 const STATES = [["", "any state"], ["queued"], ["running"], ["done"], ["failed"], ["cancelled"]];
 const SPANS = [["", "any time"], ["3600", "last hour"], ["86400", "last day"], ["604800", "last week"]];
-const NAMES = ["state", "plugin", "circuit", "code", "since", "sort"];
+const NAMES = ["state", "plugin", "circuit", "code", "label", "since", "sort"];
 
 // The API query for the user's filter.
 const asked = (query, before) => {
@@ -19,6 +19,7 @@ const asked = (query, before) => {
     plugin: query.get("plugin") ?? "",
     circuit: query.get("circuit") ?? "",
     code: query.get("code") ?? "",
+    label: query.get("label") ?? "",
     since: since > 0 ? new Date(Date.now() - since * 1000).toISOString() : "",
     sort: query.get("sort") ?? "",
     limit: LIMIT,
@@ -33,12 +34,13 @@ const filter = (context) => {
     plugin: h("input", { type: "search", value: query.get("plugin") ?? "", placeholder: "merkle@0.1.0", autocomplete: "off" }),
     circuit: h("input", { type: "search", value: query.get("circuit") ?? "", placeholder: "cir_…", autocomplete: "off" }),
     code: h("input", { type: "search", value: query.get("code") ?? "", placeholder: "task.deadline", autocomplete: "off" }),
+    label: h("input", { type: "search", value: query.get("label") ?? "", placeholder: "order=7", autocomplete: "off" }),
     since: choice(SPANS, query.get("since") ?? ""),
     sort: choice([["", "newest first"], ["oldest", "oldest first"]], query.get("sort") ?? ""),
   };
   const form = h("form", { class: "filter", role: "search", "aria-label": "Filter tasks" },
     field("State", controls.state), field("Plugin", controls.plugin), field("Circuit", controls.circuit), field("Error code", controls.code),
-    field("Submitted", controls.since), field("Order", controls.sort),
+    field("Label", controls.label), field("Submitted", controls.since), field("Order", controls.sort),
     h("div", { class: "buttons" }, h("button", { type: "submit", class: "main" }, "Show"), button("All", () => context.go("tasks"))));
   const apply = () => context.go(withQuery("tasks", Object.fromEntries(NAMES.map((name) => [name, controls[name].value.trim()]))));
   form.addEventListener("submit", (event) => {

@@ -6,17 +6,24 @@ import { fresh, h, put } from "../dom.js";
 import { inputDraft } from "../draft.js";
 import { hex } from "../sha256.js";
 import { indented, snippets } from "../snippets.js";
-import { answering, button, choice, copy, field } from "../ui.js";
+import { answering, button, choice, copy, facts, field } from "../ui.js";
 import { failures } from "./failures.js";
 
 const PRIORITIES = ["9", "8", "7", "6", "5", "4", "3", "2", "1", "0"];
 // How long the form waits for the plugin to accept the input, in milliseconds. Then the task's page takes over.
 const ACCEPT_WAIT = 3_000;
 
+// The elements of one public input that a check shows.
+const VALUES_MAX = 8;
+
+const elements = (values) => [values.slice(0, VALUES_MAX).map((each) => h("div", {}, h("code", { class: "formula" }, each))),
+  values.length > VALUES_MAX && `and ${values.length - VALUES_MAX} more`];
+
 // Shows the result of a check.
 const report = (found, revoked) => found.satisfied
-  ? h("p", { class: `verdict ${revoked ? "bad" : "good"}`, role: "status" },
-    revoked ? "No proof can be made, because the circuit's key is revoked. The input itself is right." : "The input satisfies the circuit: a proof can be made.")
+  ? [h("p", { class: `verdict ${revoked ? "bad" : "good"}`, role: "status" },
+    revoked ? "No proof can be made, because the circuit's key is revoked. The input itself is right." : "The input satisfies the circuit: a proof can be made."),
+    facts(...Object.entries(found.public_inputs ?? {}).map(([name, values]) => [name, elements([values].flat())]))]
   : [h("p", { class: "verdict bad", role: "status" }, "The input does not satisfy the circuit."),
     found.code && h("p", {}, h("code", {}, found.code)), failures(found.failures ?? []),
     found.more > 0 && h("p", { class: "quiet" }, `And ${found.more} more.`)];

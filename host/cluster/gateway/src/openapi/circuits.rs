@@ -212,8 +212,8 @@ fn check() -> Operation {
     )
     .says(
         "Checks an input",
-        "Checks whether the input satisfies the circuit. No task is created, and neither the \
-         input nor the cell values are stored.",
+        "Checks whether the input satisfies the circuit, and returns its public inputs if it does. \
+         No task is created, and neither the input nor the cell values are stored.",
     )
     .with(parameters::circuit())
     .takes::<CheckRequest>("The input, and whether the report includes cell values.")

@@ -250,6 +250,16 @@ pub(super) fn of_circuit() -> Parameter {
     parameter("query", "circuit", "Tasks of this circuit only.", schema)
 }
 
+pub(super) fn of_label() -> Parameter {
+    let pattern = "^[A-Za-z][A-Za-z0-9._-]{0,62}=[^\\x00-\\x1f\\x7f-\\x9f]+$";
+    let schema = json!({"type": "string", "pattern": pattern, "maxLength": 513});
+    let text = "Tasks with this label only, as `name=value`. The value must match exactly.";
+    Parameter {
+        example: Some("order=7".into()),
+        ..parameter("query", "label", text, schema)
+    }
+}
+
 pub(super) fn of_code() -> Parameter {
     let schema = json!({"type": "string", "pattern": "^[a-z0-9._]{1,64}$"});
     Parameter {
@@ -276,8 +286,8 @@ pub(super) fn until() -> Parameter {
 pub(super) fn sort() -> Parameter {
     let schema = json!({"type": "string", "enum": ["newest", "oldest", "ended"]});
     let text = "The order. `newest` (the default) and `oldest` sort by submission time. `ended` \
-        lists only finished tasks, latest end first, and cannot be combined with state, plugin, \
-        circuit, code, since or until.";
+        lists only finished tasks that are not erased, latest end first, and cannot be combined with \
+        state, plugin, circuit, code, label, since or until.";
     parameter("query", "sort", text, schema)
 }
 

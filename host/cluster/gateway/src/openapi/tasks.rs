@@ -29,6 +29,7 @@ pub(super) fn operations() -> Vec<Operation> {
         list(),
         show(),
         cancel(),
+        erase(),
         explain(),
         proof(),
         bundle(),
@@ -119,6 +120,7 @@ fn batch() -> Operation {
         .example("merkle", json!({"tasks": [request(), request()]}))
         .answers::<BatchReport>(200, &[], "The result of each item.")
         .refuses([request::BATCH, request::ID, task::TARGET, task::PRIORITY])
+        .refuses([task::LABELS])
 }
 
 fn together() -> Operation {
@@ -163,6 +165,7 @@ fn list() -> Operation {
         .with(parameters::of_plugin())
         .with(parameters::of_circuit())
         .with(parameters::of_code())
+        .with(parameters::of_label())
         .with(parameters::of_tenant(
             "Tasks of this tenant only. Only an administrator sees another tenant's tasks; other \
              callers get an empty list.",
@@ -205,6 +208,20 @@ fn cancel() -> Operation {
         .answers::<Task>(200, &[], "The cancelled task.")
         .refuses([task::UNKNOWN, task::FINISHED, task::NOT_CANCELLABLE])
         .refuses([request::PRECONDITION])
+        .refuses(node_errors())
+}
+
+fn erase() -> Operation {
+    Operation::new(TAG, "eraseTask", Method::POST, "/api/v1/tasks/{task}/erase")
+        .says(
+            "Erases a finished task",
+            "Removes the task's proof, public inputs, receipt, labels and webhook events for good. \
+             Its id, state and times remain, and so do the log of proofs and the bill. Erasing it \
+             again is allowed.",
+        )
+        .with(parameters::task())
+        .answers::<Task>(200, &[], "What remains of the task.")
+        .refuses([task::UNKNOWN, task::NOT_ERASABLE])
         .refuses(node_errors())
 }
 

@@ -4,7 +4,7 @@ use aureole_api::{
     Problem,
     rest::{BATCH_TASKS_MAX, BatchItem, BatchReport, BatchRequest, TaskRequest, TaskState},
 };
-use aureole_verbs::SubmitTask;
+use aureole_verbs::{Labelled, SubmitTask};
 use axum::{
     Json,
     extract::{Request, State},
@@ -21,7 +21,7 @@ use crate::{
     json::{self, Step},
     limits,
     shared::Shared,
-    submission::submission,
+    submission::{self, submission},
 };
 
 /// Where a batch has its inputs.
@@ -45,7 +45,7 @@ pub(super) async fn submit(
 /// The result of each submission, in the same order.
 ///
 /// # Errors
-/// `request.batch` for an empty or oversized batch, or an item's error from [`submission`] with its
+/// `request.batch` for an empty or oversized batch, or an item's error from [`submission()`] with its
 /// index. Nothing is submitted then.
 async fn submit_all(
     shared: &Shared,
@@ -69,10 +69,10 @@ async fn submit_all(
 async fn submit_one(
     shared: &Shared,
     caller: &Caller,
-    submission: SubmitTask,
+    labelled: Labelled<SubmitTask>,
     index: usize,
 ) -> BatchItem {
-    match shared.perform(caller, submission).await {
+    match submission::submit::<SubmitTask>(shared, caller, labelled).await {
         Ok(task) => BatchItem {
             status: match task.state {
                 TaskState::Done | TaskState::Cancelled => 200,

@@ -5,11 +5,12 @@ use std::time::Duration;
 use aureole_api::{
     Problem,
     codes::node,
-    rest::{Task, TaskRequest, TaskState, TogetherRequest, together_count},
+    rest::{Labels, Task, TaskRequest, TaskState, TogetherRequest, together_count},
 };
 use aureole_ledger::{Priority, TaskId};
 use aureole_verbs::{
-    CancelTask, GetProof, GetTask, Perform, SubmitTask, SubmitTogether, Target, Verb,
+    CancelTask, GetProof, GetTask, Labelled, ListLabelled, Perform, SubmitTask, SubmitTogether,
+    Target, Verb,
 };
 use axum::{
     Json,
@@ -67,8 +68,11 @@ pub(super) async fn submit_together(
         input: serde_json::Value::Null,
         priority: asked.priority,
         deadline: asked.deadline,
+        labels: asked.labels,
     };
-    let submission = SubmitTogether(submission(asked, inputs, idempotency_key)?);
+    let Labelled { submission, labels } = submission(asked, inputs, idempotency_key)?;
+    let submission = SubmitTogether(submission);
+    let submission = Labelled { submission, labels };
     finish(&shared, &caller, submission, wait, &reservation).await
 }
 
@@ -95,6 +99,8 @@ pub(super) async fn submit_to(
         deadline: None,
         idempotency_key,
     };
+    let labels = Labels::new();
+    let submission = Labelled { submission, labels };
     finish(&shared, &caller, submission, wait, &reservation).await
 }
 
@@ -104,14 +110,15 @@ pub(super) async fn submit_to(
 async fn finish<V: Verb<Answer = Task>>(
     shared: &Shared,
     caller: &Caller,
-    submission: V,
+    submission: Labelled<V>,
     wait: Duration,
     reservation: &Reservation,
 ) -> Answer
 where
-    dyn Platform: Perform<V>,
+    Labelled<V>: Verb<Answer = Task>,
+    dyn Platform: Perform<V> + Perform<Labelled<V>>,
 {
-    let task = submit_and_wait(shared, caller, submission, wait, reservation).await?;
+    let task = submit_and_wait::<V>(shared, caller, submission, wait, reservation).await?;
     let status = match task.state {
         TaskState::Queued | TaskState::Running => StatusCode::ACCEPTED,
         TaskState::Failed if wait.is_zero() => StatusCode::ACCEPTED,
@@ -132,7 +139,13 @@ pub(super) async fn list(
     caller: Caller,
     StrictQuery(page): StrictQuery<Page>,
 ) -> Answer {
-    Ok(Json(shared.perform(&caller, page.filter()?).await?).into_response())
+    let label = page.label()?;
+    let list = page.filter()?;
+    let page = match label {
+        Some(label) => shared.perform(&caller, ListLabelled { list, label }).await,
+        None => shared.perform(&caller, list).await,
+    };
+    Ok(Json(page?).into_response())
 }
 
 pub(super) async fn show(

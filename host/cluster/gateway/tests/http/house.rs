@@ -270,6 +270,8 @@ pub(crate) fn task(id: &str) -> Task {
         proof: None,
         receipt: None,
         error: None,
+        labels: BTreeMap::new(),
+        erased_at: None,
     }
 }
 
@@ -623,6 +625,7 @@ impl Perform<CheckInput> for FakePlatform {
             code: (!satisfied).then(|| "witness.unsatisfied".to_owned()),
             failures: (!satisfied).then(|| failure(value)).into_iter().collect(),
             more: 0,
+            public_inputs: done(task(DONE)).public_inputs.filter(|_| satisfied),
         })
     }
 }
@@ -713,6 +716,41 @@ impl Perform<SubmitTask> for FakePlatform {
 impl Perform<SubmitTogether> for FakePlatform {
     async fn perform(&self, caller: &Caller, together: SubmitTogether) -> Result<Task, Problem> {
         self.perform(caller, together.0).await
+    }
+}
+
+#[async_trait]
+impl Perform<Labelled<SubmitTask>> for FakePlatform {
+    async fn perform(&self, caller: &Caller, verb: Labelled<SubmitTask>) -> Result<Task, Problem> {
+        let Labelled { submission, labels } = verb;
+        let accepted = self.perform(caller, submission).await?;
+        Ok(Task { labels, ..accepted })
+    }
+}
+
+#[async_trait]
+impl Perform<Labelled<SubmitTogether>> for FakePlatform {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        verb: Labelled<SubmitTogether>,
+    ) -> Result<Task, Problem> {
+        let (submission, labels) = (verb.submission.0, verb.labels);
+        self.perform(caller, Labelled { submission, labels }).await
+    }
+}
+
+#[async_trait]
+impl Perform<ListLabelled> for FakePlatform {
+    async fn perform(&self, caller: &Caller, verb: ListLabelled) -> Result<TaskPage, Problem> {
+        self.perform(caller, verb.list).await
+    }
+}
+
+#[async_trait]
+impl Perform<EraseTask> for FakePlatform {
+    async fn perform(&self, caller: &Caller, verb: EraseTask) -> Result<Task, Problem> {
+        self.perform(caller, GetTask::now(verb.task)).await
     }
 }
 

@@ -55,6 +55,7 @@ pub(crate) const METHODS: &[(&str, &str)] = &[
     ("showTask", "aureole.v1.Tasks/GetTask"),
     ("listTasks", "aureole.v1.Tasks/ListTasks"),
     ("cancelTask", "aureole.v1.Tasks/CancelTask"),
+    ("eraseTask", "aureole.v1.Tasks/EraseTask"),
     ("explainTask", "aureole.v1.Tasks/ExplainTask"),
     ("downloadProof", "aureole.v1.Tasks/GetProof"),
     ("downloadBundle", "aureole.v1.Tasks/GetProofFile"),

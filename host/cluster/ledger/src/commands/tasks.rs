@@ -7,9 +7,9 @@ use super::charges::Charge;
 use crate::limits::SPENT_KEY_KEPT_MS;
 use crate::task::new_task;
 use crate::{
-    CircuitId, CircuitRecord, CircuitState, Digest, Millis, Outcome, PendingUploads, Priority,
-    Problem, Refusal, Reservation, State, TaskId, TaskKind, TaskPhase, TaskRecord, TaskState,
-    TenantId, WorkerId, codes,
+    CircuitId, CircuitRecord, CircuitState, Digest, Label, Millis, Outcome, PendingUploads,
+    Priority, Problem, Refusal, Reservation, State, TaskId, TaskKind, TaskPhase, TaskRecord,
+    TaskState, TenantId, WorkerId, codes,
 };
 
 /// Queues a proof. The sealed input is in the depot.
@@ -33,6 +33,15 @@ pub struct SubmitTask {
     pub deadline: Option<Millis>,
     /// The input's size in bytes.
     pub input_bytes: u64,
+}
+
+/// Queues a proof as [`SubmitTask`] does, with its submitter's labels.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SubmitLabelled {
+    /// The submission.
+    pub submit: SubmitTask,
+    /// The labels.
+    pub labels: Vec<Label>,
 }
 
 /// An idempotency key, which prevents double submission. It is scoped to the submitter before it is
@@ -120,6 +129,25 @@ impl SubmitTask {
         }
         let first = state.task_of_key(&self.tenant, &self.idempotency?, self.now);
         Some(first.transpose()?.map(submitted))
+    }
+}
+
+// === impl SubmitLabelled ===
+
+impl SubmitLabelled {
+    /// The level that introduced labels.
+    pub const LEVEL: u32 = 14;
+
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let outcome = self.submit.apply(state)?;
+        if let Outcome::TaskSubmitted {
+            task,
+            created: true,
+        } = outcome
+        {
+            state.insert_labels(task, &self.labels);
+        }
+        Ok(outcome)
     }
 }
 

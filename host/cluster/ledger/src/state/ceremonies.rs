@@ -1,6 +1,18 @@
 //! Which ceremonies' parameters the cluster holds.
 
-use super::{CeremonyParams, State};
+use serde::{Deserialize, Serialize};
+
+use super::State;
+use crate::Digest;
+
+/// A ceremony's public parameters, for circuits of up to 2^k rows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CeremonyParams {
+    /// The parameters have 2^k points.
+    pub k: u32,
+    /// The blob that contains the parameters.
+    pub digest: Digest,
+}
 
 // === impl CeremonyParams ===
 

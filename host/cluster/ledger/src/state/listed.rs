@@ -1,7 +1,6 @@
 //! Indexes all tasks by tenant, phase and time of submission, so that a page of a list reads only
 //! its own tasks.
 
-use std::collections::btree_set::Range;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{Millis, TaskId, TaskPhase, TaskRecord, TenantId};
@@ -14,9 +13,9 @@ pub type Submitted = (Millis, TaskId);
 pub(super) struct TaskListIndex(BTreeMap<TenantId, BTreeMap<TaskPhase, BTreeSet<Submitted>>>);
 
 /// Several sets as one list.
-struct MergedTasks<'a> {
+pub(super) struct MergedTasks<Tasks> {
     /// The rest of each set, keyed by the set's next task.
-    heads: BTreeMap<Submitted, Range<'a, Submitted>>,
+    heads: BTreeMap<Submitted, Tasks>,
     oldest_first: bool,
 }
 
@@ -57,10 +56,7 @@ impl TaskListIndex {
         (from, to): (Submitted, Submitted),
         oldest_first: bool,
     ) -> impl Iterator<Item = TaskId> {
-        let mut merged = MergedTasks {
-            heads: BTreeMap::new(),
-            oldest_first,
-        };
+        let mut merged = MergedTasks::new(oldest_first);
         let tenants = match tenant {
             Some(tenant) => self.0.range::<TenantId, _>(tenant..=tenant),
             None => self.0.range::<TenantId, _>(..),
@@ -68,26 +64,33 @@ impl TaskListIndex {
         let sets = tenants.flat_map(|(_, phases)| phases);
         // A range that ends before its start is empty.
         let sets = sets.filter(|(of, _)| from < to && phase.is_none_or(|phase| phase == **of));
-        sets.for_each(|(_, tasks)| merged.push(tasks.range(from..to)));
+        sets.for_each(|(_, tasks)| merged.push(tasks.range(from..to).copied()));
         merged
     }
 }
 
 // === impl MergedTasks ===
 
-impl<'a> MergedTasks<'a> {
-    fn push(&mut self, mut tasks: Range<'a, Submitted>) {
+impl<Tasks: DoubleEndedIterator<Item = Submitted>> MergedTasks<Tasks> {
+    pub(super) const fn new(oldest_first: bool) -> Self {
+        Self {
+            heads: BTreeMap::new(),
+            oldest_first,
+        }
+    }
+
+    pub(super) fn push(&mut self, mut tasks: Tasks) {
         let first = match self.oldest_first {
             true => tasks.next(),
             false => tasks.next_back(),
         };
         if let Some(first) = first {
-            self.heads.insert(*first, tasks);
+            self.heads.insert(first, tasks);
         }
     }
 }
 
-impl Iterator for MergedTasks<'_> {
+impl<Tasks: DoubleEndedIterator<Item = Submitted>> Iterator for MergedTasks<Tasks> {
     type Item = TaskId;
 
     fn next(&mut self) -> Option<TaskId> {

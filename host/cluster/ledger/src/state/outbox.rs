@@ -195,6 +195,17 @@ impl State {
         }
     }
 
+    /// Drops the events of a tenant's task, whether they were delivered or not.
+    pub(crate) fn remove_deliveries(&mut self, tenant: &TenantId, task: TaskId) {
+        let webhooks = Vec::from_iter(self.webhooks_of(tenant).map(|webhook| webhook.id));
+        for webhook in webhooks {
+            let deliveries = self.facts.outbox.deliveries.get_mut(&webhook);
+            if let Some(delivery) = deliveries.and_then(|deliveries| deliveries.remove(&task)) {
+                self.outbox.remove(webhook, task, &delivery);
+            }
+        }
+    }
+
     /// Notes that an event of a subscription could not be queued.
     pub(crate) fn miss_event(&mut self, webhook: &WebhookId) {
         if let Some(record) = self.facts.outbox.webhooks.get_mut(webhook) {

@@ -24,6 +24,7 @@ mod failed_work;
 mod ids;
 mod invariants;
 mod kit;
+mod labels;
 mod log;
 mod long;
 mod outages;

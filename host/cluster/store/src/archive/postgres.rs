@@ -226,10 +226,20 @@ impl Archive for PostgresArchive {
         let optional = |text: fn(&ArchivedTask) -> Option<String>| {
             tasks.iter().map(text).collect::<Vec<Option<String>>>()
         };
+        let (mut labelled, mut labels) = (Vec::new(), Vec::new());
+        for task in tasks {
+            labels.extend(task.labels());
+            labelled.resize(labels.len(), task.id.to_string());
+        }
+        // Only a new row gets labels: a task that is erased here must not get them back.
         let statement = format!(
-            "INSERT INTO tasks ({COLUMNS}) SELECT * FROM UNNEST($1::text[], $2::text[], \
-             $3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::bigint[], \
-             $9::bigint[], $10::text[]) ON CONFLICT (id) DO NOTHING"
+            "WITH stored AS (INSERT INTO tasks ({COLUMNS}) SELECT * FROM UNNEST($1::text[], \
+             $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::bigint[], \
+             $9::bigint[], $10::text[]) ON CONFLICT (id) DO NOTHING \
+             RETURNING id, tenant, submitted_at_ms) \
+             INSERT INTO task_labels (task, label, owner, at_ms) SELECT id, label, tenant, submitted_at_ms \
+             FROM stored JOIN UNNEST($11::text[], $12::text[]) AS given (task, label) ON id = task \
+             ON CONFLICT DO NOTHING"
         );
         let insert = sqlx::query(AssertSqlSafe(statement))
             .bind(texts(|task| task.id.to_string()))
@@ -241,8 +251,24 @@ impl Archive for PostgresArchive {
             .bind(optional(|task| task.code.as_deref().map(stored_text)))
             .bind(times(|task| task.submitted_at_ms)?)
             .bind(times(|task| task.finished_at_ms)?)
-            .bind(texts(|task| task.document.to_string()));
-        self.execute("store tasks", insert).await.map(drop)
+            .bind(texts(|task| task.document.to_string()))
+            .bind(labelled)
+            .bind(labels);
+        self.execute("store tasks", insert).await?;
+        // A statement of its own, so that it sees a row that a former leader wrote at the same time.
+        let erased = tasks.iter().filter(|task| task.is_erased());
+        let erased = erased.map(|task| (task.id.to_string(), task.document.to_string()));
+        let (ids, documents): (Vec<_>, Vec<_>) = erased.unzip();
+        if ids.is_empty() {
+            return Ok(());
+        }
+        let replace = sqlx::query(
+            "WITH removed AS (DELETE FROM task_labels WHERE task = ANY($1::text[])) \
+             UPDATE tasks SET document = erased \
+             FROM UNNEST($1::text[], $2::text[]) AS given (task, erased) WHERE id = task",
+        );
+        let replace = replace.bind(ids).bind(documents);
+        self.execute("erase tasks", replace).await.map(drop)
     }
 
     async fn task(&self, id: TaskId) -> Result<Option<ArchivedTask>, ArchiveError> {
@@ -259,8 +285,12 @@ impl Archive for PostgresArchive {
     }
 
     async fn expire(&self, expiry: &Expiry, limit: u32) -> Result<u64, ArchiveError> {
-        let mut query = rows::expire_query::<Postgres>(expiry, limit)?;
-        self.execute("remove tasks", query.build()).await
+        let mut query = rows::expire_query::<Postgres>("WITH removed AS (", expiry, limit)?;
+        query.push(
+            " RETURNING id), unlabelled AS (DELETE FROM task_labels WHERE task IN (SELECT id FROM removed)) \
+             SELECT id FROM removed",
+        );
+        Ok(self.rows("remove tasks", query.build()).await?.len() as u64)
     }
 
     async fn digests(&self, after: Option<Cursor>) -> Result<DigestPage, ArchiveError> {

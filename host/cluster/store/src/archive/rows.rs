@@ -25,36 +25,47 @@ where
     i64: for<'q> Encode<'q, DB> + Type<DB>,
 {
     let mut query = QueryBuilder::<DB>::new("SELECT ");
-    query.push(COLUMNS).push(" FROM tasks WHERE TRUE");
-    for (condition, value) in [
-        (" AND tenant = ", &filter.tenant),
-        (" AND kind = ", &filter.kind),
-        (" AND state = ", &filter.state),
-        (" AND plugin = ", &filter.plugin),
-        (" AND circuit = ", &filter.circuit),
-        (" AND code = ", &filter.code),
+    query.push(COLUMNS);
+    // With a label, the page is found in the indexes of `task_labels`. CROSS JOIN makes SQLite begin there.
+    let [tenant, submitted, id] = match &filter.label {
+        Some(label) => {
+            query.push(" FROM task_labels CROSS JOIN tasks WHERE id = task AND label = ");
+            query.push_bind(stored_text(label.as_str()));
+            ["owner", "at_ms", "task"]
+        }
+        None => {
+            query.push(" FROM tasks WHERE TRUE");
+            ["tenant", "submitted_at_ms", "id"]
+        }
+    };
+    for (column, value) in [
+        (tenant, &filter.tenant),
+        ("kind", &filter.kind),
+        ("state", &filter.state),
+        ("plugin", &filter.plugin),
+        ("circuit", &filter.circuit),
+        ("code", &filter.code),
     ] {
         if let Some(value) = value {
-            query.push(condition).push_bind(value.clone());
+            query.push(format_args!(" AND {column} = "));
+            query.push_bind(value.clone());
         }
     }
-    for (condition, time) in [
-        (" AND submitted_at_ms >= ", filter.since_ms),
-        (" AND submitted_at_ms < ", filter.until_ms),
-    ] {
+    for (comparison, time) in [(">=", filter.since_ms), ("<", filter.until_ms)] {
         if let Some(time) = time {
-            query.push(condition).push_bind(stored_time(time)?);
+            query.push(format_args!(" AND {submitted} {comparison} "));
+            query.push_bind(stored_time(time)?);
         }
     }
     // The condition and the order name the columns of one index.
     let (time, past, direction) = match filter.order {
-        Order::Newest => ("submitted_at_ms", "<", " DESC"),
-        Order::Oldest => ("submitted_at_ms", ">", ""),
+        Order::Newest => (submitted, "<", " DESC"),
+        Order::Oldest => (submitted, ">", ""),
         Order::Ended => ("finished_at_ms", "<", " DESC"),
     };
     if let Some(after) = &filter.after {
         query
-            .push(format_args!(" AND ({time}, id) {past} ("))
+            .push(format_args!(" AND ({time}, {id}) {past} ("))
             .push_bind(stored_time(after.at_ms)?)
             .push(", ")
             .push_bind(after.id.to_string())
@@ -62,14 +73,15 @@ where
     }
     query
         .push(format_args!(
-            " ORDER BY {time}{direction}, id{direction} LIMIT "
+            " ORDER BY {time}{direction}, {id}{direction} LIMIT "
         ))
         .push_bind(i64::from(page_limit(filter)) + 1);
     Ok(query)
 }
 
-/// Builds the statement that removes what is past its time.
+/// Builds the statement that removes what is past its time, behind the text `start`.
 pub(super) fn expire_query<DB>(
+    start: &'static str,
     expiry: &Expiry,
     limit: u32,
 ) -> Result<QueryBuilder<DB>, ArchiveError>
@@ -78,9 +90,8 @@ where
     String: for<'q> Encode<'q, DB> + Type<DB>,
     i64: for<'q> Encode<'q, DB> + Type<DB>,
 {
-    let mut query = QueryBuilder::<DB>::new(
-        "DELETE FROM tasks WHERE id IN (SELECT id FROM tasks WHERE finished_at_ms < ",
-    );
+    let mut query = QueryBuilder::<DB>::new(start);
+    query.push("DELETE FROM tasks WHERE id IN (SELECT id FROM tasks WHERE finished_at_ms < ");
     query.push_bind(stored_time(expiry.finished_before_ms)?);
     for (condition, value) in [
         (" AND tenant = ", &expiry.tenant),

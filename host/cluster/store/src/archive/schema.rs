@@ -42,6 +42,7 @@ const SQLITE_FILES: &[File] = &[
     (5, "identity", text!("sqlite/0005_identity.sql")),
     (6, "narrowed", text!("sqlite/0006_narrowed.sql")),
     (7, "batches", text!("sqlite/0007_batches.sql")),
+    (8, "labels", text!("sqlite/0008_labels.sql")),
 ];
 
 const POSTGRES_FILES: &[File] = &[
@@ -50,6 +51,14 @@ const POSTGRES_FILES: &[File] = &[
     (3, "ends", text!("postgres/0003_ends.sql")),
     (4, "identity", text!("postgres/0004_identity.sql")),
 ];
+
+/// What a PostgreSQL database has of the schema.
+#[cfg(feature = "services")]
+struct FoundSchema {
+    steps: Vec<AppliedStep>,
+    /// That table has no step, so that earlier builds still open the database.
+    has_labels: bool,
+}
 
 /// One numbered change of a database's schema.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -100,9 +109,9 @@ pub async fn schema_steps(place: &ArchivePlace) -> Result<Vec<SchemaStep>, Archi
         ArchivePlace::Postgres(_) => Err(ArchiveError::NotBuilt),
         #[cfg(feature = "services")]
         ArchivePlace::Postgres(config) => {
-            let (connection, applied) = connect_postgres(place, config).await?;
+            let (connection, found) = connect_postgres(place, config).await?;
             connection.close().await.map_err(failed)?;
-            let applied: Vec<i64> = applied.iter().map(|(version, _)| *version).collect();
+            let applied: Vec<i64> = found.steps.iter().map(|(version, _)| *version).collect();
             steps(&POSTGRES, &applied)
         }
     }
@@ -128,8 +137,8 @@ pub async fn migrate(place: &ArchivePlace) -> Result<(), ArchiveError> {
         ArchivePlace::Postgres(_) => Err(ArchiveError::NotBuilt),
         #[cfg(feature = "services")]
         ArchivePlace::Postgres(config) => {
-            let (mut connection, applied) = connect_postgres(place, config).await?;
-            let migrated = migrate_postgres(&mut connection, &applied).await;
+            let (mut connection, found) = connect_postgres(place, config).await?;
+            let migrated = migrate_postgres(&mut connection, &found).await;
             migrated.map_err(ArchiveError::Migrate)?;
             close(connection.close().await)
         }
@@ -142,13 +151,13 @@ pub async fn migrate(place: &ArchivePlace) -> Result<(), ArchiveError> {
 async fn connect_postgres(
     place: &ArchivePlace,
     config: &super::PostgresConfig,
-) -> Result<(sqlx::PgConnection, Vec<AppliedStep>), ArchiveError> {
+) -> Result<(sqlx::PgConnection, FoundSchema), ArchiveError> {
     let (action, patience) = ("read its schema version", crate::limits::POSTGRES_PATIENCE);
     let asked = async {
         let connected = super::postgres::options(config)?.connect().await;
         let mut connection = connected.map_err(|source| open(place, source))?;
-        match applied_in(&mut connection).await {
-            Ok(applied) => Ok((connection, applied)),
+        match schema_in(&mut connection).await {
+            Ok(found) => Ok((connection, found)),
             Err(source) => Err(ArchiveError::Query { action, source }),
         }
     };
@@ -161,33 +170,38 @@ async fn connect_postgres(
 #[cfg(feature = "services")]
 async fn migrate_postgres(
     connection: &mut sqlx::PgConnection,
-    applied: &[AppliedStep],
+    found: &FoundSchema,
 ) -> Result<(), MigrateError> {
     let known = POSTGRES.iter();
     let known: Vec<_> = known
         .map(|step| (step.version, step.checksum.to_vec()))
         .collect();
-    if applied == known {
+    if found.steps == known && found.has_labels {
         return Ok(());
     }
     let mut transaction = connection.begin_with(BEGIN_MIGRATION).await?;
     POSTGRES.run_direct(None, &mut *transaction, false).await?;
+    let labels = sqlx::Executor::execute(&mut *transaction, text!("postgres_labels.sql"));
+    labels.await?;
     Ok(transaction.commit().await?)
 }
 
-/// Returns the number and the checksum of each step that a PostgreSQL database has.
+/// Reads which parts of the schema a PostgreSQL database has.
 #[cfg(feature = "services")]
-async fn applied_in(connection: &mut sqlx::PgConnection) -> Result<Vec<AppliedStep>, sqlx::Error> {
+async fn schema_in(connection: &mut sqlx::PgConnection) -> Result<FoundSchema, sqlx::Error> {
     // A pooler keeps one server connection for a transaction.
     let mut transaction = connection.begin().await?;
     let there = sqlx::query_scalar("SELECT to_regclass('_sqlx_migrations') IS NOT NULL");
     let there: bool = there.fetch_one(&mut *transaction).await?;
     let listed = "SELECT version, checksum FROM _sqlx_migrations WHERE success ORDER BY version";
-    let applied = match there {
+    let steps = match there {
         true => sqlx::query_as(listed).fetch_all(&mut *transaction).await?,
         false => Vec::new(),
     };
-    transaction.commit().await.map(|()| applied)
+    let labels = sqlx::query_scalar("SELECT to_regclass('task_labels') IS NOT NULL");
+    let has_labels: bool = labels.fetch_one(&mut *transaction).await?;
+    transaction.commit().await?;
+    Ok(FoundSchema { steps, has_labels })
 }
 
 /// Whether the database was lost under a migration.

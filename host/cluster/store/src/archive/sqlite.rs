@@ -57,6 +57,16 @@ impl SqliteArchive {
             raised: Arc::default(),
         })
     }
+
+    /// Empties the write-ahead log, which has earlier versions of erased rows. If a reader prevents
+    /// that, later writes overwrite them.
+    async fn empty_wal(&self) {
+        let emptied = sqlx::query("PRAGMA wal_checkpoint(TRUNCATE)").execute(&self.pool);
+        if let Err(error) = emptied.await {
+            let error: &dyn std::error::Error = &error;
+            tracing::warn!(error, "cannot empty the archive's write-ahead log");
+        }
+    }
 }
 
 #[async_trait]
@@ -67,7 +77,11 @@ impl Archive for SqliteArchive {
         for task in tasks {
             insert_task(&mut transaction, task, None).await?;
         }
-        transaction.commit().await.map_err(failed)
+        transaction.commit().await.map_err(failed)?;
+        if tasks.iter().any(ArchivedTask::is_erased) {
+            self.empty_wal().await;
+        }
+        Ok(())
     }
 
     async fn task(&self, id: TaskId) -> Result<Option<ArchivedTask>, ArchiveError> {
@@ -90,7 +104,7 @@ impl Archive for SqliteArchive {
     }
 
     async fn expire(&self, expiry: &Expiry, limit: u32) -> Result<u64, ArchiveError> {
-        let removed = rows::expire_query::<Sqlite>(expiry, limit)?
+        let removed = rows::expire_query::<Sqlite>("", expiry, limit)?
             .build()
             .execute(&self.pool)
             .await
@@ -193,8 +207,11 @@ async fn insert_task(
     let statement = format!(
         "INSERT INTO tasks ({COLUMNS}, batch) \
          VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, coalesce(?, (SELECT through + 1 FROM identity), 0)) \
-         ON CONFLICT (id) DO UPDATE SET batch = max(batch, excluded.batch)"
+         ON CONFLICT (id) DO UPDATE SET batch = max(batch, excluded.batch), \
+         document = CASE WHEN ? THEN excluded.document ELSE document END"
     );
+    let failed = |source| failed("store tasks", source);
+    let document = task.document.to_string();
     sqlx::query(sqlx::AssertSqlSafe(statement))
         .bind(task.id.to_string())
         .bind(stored_text(&task.tenant))
@@ -205,12 +222,32 @@ async fn insert_task(
         .bind(task.code.as_deref().map(stored_text))
         .bind(stored_time(task.submitted_at_ms)?)
         .bind(stored_time(task.finished_at_ms)?)
-        .bind(task.document.to_string())
+        .bind(&document)
         .bind(batch)
-        .execute(connection)
+        .bind(task.is_erased())
+        .execute(&mut *connection)
         .await
-        .map(drop)
-        .map_err(|source| failed("store tasks", source))
+        .map_err(failed)?;
+    if task.is_erased() {
+        let remove =
+            sqlx::query("DELETE FROM task_labels WHERE task = ?").bind(task.id.to_string());
+        remove.execute(&mut *connection).await.map_err(failed)?;
+    }
+    for label in task.labels() {
+        // A task that is erased here has another document, and must not get its labels back.
+        sqlx::query(
+            "INSERT INTO task_labels (task, label, owner, at_ms) \
+             SELECT id, ?, tenant, submitted_at_ms FROM tasks WHERE id = ? AND document = ? \
+             ON CONFLICT DO NOTHING",
+        )
+        .bind(label)
+        .bind(task.id.to_string())
+        .bind(&document)
+        .execute(&mut *connection)
+        .await
+        .map_err(failed)?;
+    }
+    Ok(())
 }
 
 /// How the file is opened, wherever that is done.
@@ -223,6 +260,9 @@ pub(super) fn options(path: &Path) -> SqliteConnectOptions {
         // On macOS an fsync leaves the bytes in the disk's own memory unless more is asked for. Others ignore it.
         .pragma("fullfsync", "ON")
         .pragma("checkpoint_fullfsync", "ON")
+        // A task's labels go with its row, and the bytes of removed rows are overwritten.
+        .foreign_keys(true)
+        .pragma("secure_delete", "ON")
         .busy_timeout(ARCHIVE_BUSY_TIMEOUT)
 }
 
@@ -290,6 +330,18 @@ mod tests {
         };
         let found = found_by(&archive, &of_plugin).await;
         assert!(found.contains("(tenant=? AND plugin=?"), "{found}");
+        for (tenant, index) in [(text("acme"), "labels_by_owner"), (None, "labels_by_time")] {
+            let labelled = TaskFilter {
+                tenant,
+                label: Some(aureole_ledger::Label::new("order", "7")),
+                ..failed.clone()
+            };
+            let found = found_by(&archive, &labelled).await;
+            assert!(
+                found.contains(index) && !found.contains("B-TREE"),
+                "{found}"
+            );
+        }
         archive.close().await;
     }
 }

@@ -8,6 +8,7 @@
 )]
 
 mod conformance;
+mod labels;
 mod losses;
 mod migrations;
 mod postgres;

@@ -130,6 +130,19 @@ fn verbs_of_tasks_keep_the_form_that_other_builds_of_a_cluster_know() {
         "idempotency_key": null, "verdict_ms": 0,
     }});
     is_written_as(&submit, &expected);
+    let labelled = Labelled {
+        submission: submit,
+        labels: [("order".to_owned(), "planted".to_owned())].into(),
+    };
+    let sent = json!({"submission": expected["submit"], "labels": {"order": "planted"}});
+    is_written_as(&labelled, &json!({"submit_labelled": sent}));
+    let labelled = Labelled {
+        submission: SubmitTogether(labelled.submission),
+        labels: labelled.labels,
+    };
+    is_written_as(&labelled, &json!({"submit_together_labelled": sent}));
+    assert!(!format!("{labelled:?}").contains("planted"));
+    is_written_as(&EraseTask { task: TASK }, &json!({"erase": {"task": task}}));
     let (get, wait) = (TASK, WAIT);
     let expected = json!({"task": {"task": task, "wait_ms": 1500}});
     is_written_as(&GetTask { task: get, wait }, &expected);
@@ -186,6 +199,11 @@ fn a_list_of_tasks_keeps_its_form_and_a_shorter_one_of_an_earlier_build_is_read(
         "tenant": "acme", "since": 1, "until": 2, "sort": "oldest", "before": "1.2", "limit": 7,
     }});
     is_written_as(&list, &expected);
+    let label = aureole_ledger::Label::new("order", "planted");
+    let labelled = ListLabelled { list, label };
+    let sent = json!({"list": expected["tasks"], "label": "order=planted"});
+    is_written_as(&labelled, &json!({"tasks_labelled": sent}));
+    assert!(!format!("{labelled:?}").contains("planted"));
     let earlier = br#"{"tasks":{"state":null,"plugin":null,"before":null,"limit":1}}"#;
     let earlier: ListTasks = read(earlier).unwrap();
     assert_eq!((earlier.sort, earlier.tenant), (Sort::Newest, None));

@@ -118,7 +118,11 @@ impl SqliteArchive {
         for (batch, task) in &page.tasks {
             insert_task(&mut transaction, task, Some(*batch)).await?;
         }
-        transaction.commit().await.map_err(failed)
+        transaction.commit().await.map_err(failed)?;
+        if page.tasks.iter().any(|(_, task)| task.is_erased()) {
+            self.empty_wal().await;
+        }
+        Ok(())
     }
 
     /// Makes this file a copy that has reached `mark`. Within one archive the mark never falls.
