@@ -460,7 +460,7 @@ pub(crate) struct Verify {
     #[arg(long, visible_alias = "verifying-key", value_name = "DIGEST|FILE")]
     pub(crate) key: Vec<String>,
     /// Accept only the keys that your tenant has published under this name on the node, unless they are revoked
-    #[arg(long, value_name = "NAME", conflicts_with = "key")]
+    #[arg(long, value_name = "NAME", conflicts_with = "key", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     pub(crate) key_name: Option<String>,
     /// Accept only this value of a public input, such as lo=18; may be given several times
     #[arg(long, value_name = "NAME=VALUE", conflicts_with = "on_node")]

@@ -180,9 +180,9 @@ class Proving(unittest.TestCase):
         listed = self.node.verify_file(file, keys=keys, one_of={"root": [1, root]})
         self.assertEqual((listed.valid, listed.key_digest), (True, verdict.key_digest))
         self.assertFalse(self.node.verify_file(file, keys=keys, one_of={"root": {1, 2}}))
-        with self.assertRaisesRegex(aureole.AureoleError, "`keys` is empty"):
+        with self.assertRaisesRegex(AureoleError, "`keys` is empty"):
             self.node.verify_file(file, keys=[])
-        with self.assertRaisesRegex(aureole.AureoleError, "no key is published"):
+        with self.assertRaisesRegex(AureoleError, "no key is published"):
             self.node.verify_file(file, key_name="unpublished")
         with self.assertRaises(TypeError):
             self.node.verify_file(file, keys=keys, one_of={"root": root})

@@ -160,7 +160,7 @@ fn every_parameter_of_a_query_is_a_field_of_the_request() {
 }
 
 /// The messages without a document in REST, and why.
-const BARE: [(&str, &str); 11] = [
+const BARE: [(&str, &str); 12] = [
     ("BytesPart", "a body of bytes"),
     ("Checkpoint", "a body of text"),
     (
@@ -181,6 +181,7 @@ const BARE: [(&str, &str); 11] = [
     ("PutPluginRequest", "a body of bytes"),
     ("PutPluginRequest.Head", "the query and a header"),
     ("Receipt", "the body itself, as text"),
+    ("VerifyFileRequest.Alternatives", "a list of values"),
 ];
 
 /// The fields that REST has under another name or not at all, and why.
