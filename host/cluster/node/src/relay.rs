@@ -167,15 +167,25 @@ impl Relay {
             tracing::debug!(reason = lost, "no answer from a leader");
             if !retries.pause().await {
                 tracing::warn!(reason = lost, "a request found no leader in time");
-                return Err(match lost.ends_with(HELD) {
-                    true => Problem::new(
-                        codes::node::NO_LEADER,
-                        format!("this gateway is held: {HELD}"),
-                    ),
-                    false => no_leader(retries.took()),
-                });
+                return Err(self.unanswered(&lost, retries.took()));
             }
         }
+    }
+
+    /// The answer to a request that found no leader in time. `lost` says how its last try ended.
+    fn unanswered(&self, lost: &str, took: Duration) -> Problem {
+        if lost.ends_with(HELD) {
+            let detail = format!("this gateway is held: {HELD}");
+            return Problem::new(codes::node::NO_LEADER, detail);
+        }
+        let mut problem = no_leader(took);
+        // Raft stands still while a write to its log hangs, so a lone coordinator seems to have no leader.
+        let local = self.local();
+        if local.is_some_and(|local| local.coordinator.disk_hangs()) {
+            let detail = format!("this coordinator's disk hangs, and {}", problem.detail());
+            problem = Problem::new(codes::node::STORAGE, detail);
+        }
+        problem
     }
 
     /// Performs a verb on a new node. If the verb needs a first-party plugin, it waits for it. A list does not wait.
