@@ -7,6 +7,7 @@ use aureole_gadgets::{BITS_MAX, Cell, GadgetConfig, Gadgets, Poseidon, merkle_ro
 use aureole_sdk::{Element, Fp, Over, Plugin, Problem, PublicInput, bn254::Fr, native};
 use halo2_proofs::{
     circuit::{Layouter, SimpleFloorPlanner, Value},
+    dev::MockProver,
     plonk::{Circuit, ConstraintSystem, Error},
 };
 use schemars::JsonSchema;
@@ -52,6 +53,13 @@ struct Claim<F> {
     gadget: Gadget,
     values: Vec<F>,
     results: Vec<F>,
+}
+
+/// What [`Trial`] cannot lay out: inputs of Rust's types, and Pasta's hashes that need padding.
+#[derive(Default)]
+struct Record {
+    flag: Value<bool>,
+    byte: Value<u16>,
 }
 
 // === impl Gadget ===
@@ -178,6 +186,34 @@ impl<F: Poseidon> Plugin<F> for Trial<F> {
         let results = gadget.results(&input.values);
         let input = Value::known(input);
         Ok((Self { gadget, input }, results))
+    }
+}
+
+// === impl Record ===
+
+impl Circuit<Fp> for Record {
+    type Config = GadgetConfig<Fp>;
+    type FloorPlanner = SimpleFloorPlanner;
+
+    fn without_witnesses(&self) -> Self {
+        Self::default()
+    }
+
+    fn configure(meta: &mut ConstraintSystem<Fp>) -> Self::Config {
+        GadgetConfig::new(meta)
+    }
+
+    fn synthesize(
+        &self,
+        config: Self::Config,
+        mut layouter: impl Layouter<Fp>,
+    ) -> Result<(), Error> {
+        let mut gadgets = Gadgets::new(&config, &mut layouter);
+        let flag = gadgets.input_bit("/flag", self.flag)?;
+        let byte = gadgets.input_uint("/byte", self.byte, 8)?;
+        let inner = gadgets.hash([&flag])?;
+        let outer = gadgets.hash([&flag, &byte, &inner])?;
+        gadgets.expose(&[&outer])
     }
 }
 
@@ -407,4 +443,20 @@ fn a_failed_comparison_names_its_operands() {
     let minor = claim(Gadget::AtMost(8, 8), &[18, 17].map(Fp::from));
     let failures = native::mock::<Trial<Fp>>(&params(minor.gadget), &minor.input()).unwrap_err();
     assert!(failures[0].contains("check left <= right"), "{failures:?}");
+}
+
+#[test]
+fn typed_inputs_keep_their_range_and_hash_in_messages_of_odd_lengths() {
+    let holds = |flag: bool, byte: u16| {
+        let elements = [u64::from(flag), u64::from(byte)].map(Fp::from);
+        let hash = Fp::poseidon([elements[0], elements[1], Fp::poseidon([elements[0]])]);
+        let record = Record {
+            flag: Value::known(flag),
+            byte: Value::known(byte),
+        };
+        let prover = MockProver::run(8, &record, vec![vec![hash]]).unwrap();
+        prover.verify().is_ok()
+    };
+    assert!(holds(false, 0) && holds(true, 255));
+    assert!(!holds(true, 256));
 }

@@ -9,7 +9,6 @@
 use aureole_liabilities::{Account, Liabilities, Node, SumTree};
 use aureole_member::{Group, Poseidon, to_hex};
 use aureole_sdk::{CircuitField, Fp, Plugin as _, bn254::Fr, field_element, ir::FieldElement};
-use halo2_gadgets::poseidon::primitives::{ConstantLength, Hash, P128Pow5T3};
 use serde_json::{Value, json};
 
 /// The cases at a JSON pointer.
@@ -44,10 +43,6 @@ fn elements<F: CircuitField>(value: &Value) -> Vec<F> {
     list(value).iter().map(element).collect()
 }
 
-fn sponge<const N: usize>(message: [Fp; N]) -> Fp {
-    Hash::<_, P128Pow5T3, ConstantLength<N>, 3, 2>::init().hash(message)
-}
-
 #[test]
 fn the_sdk_reads_the_same_texts_as_elements() {
     for case in cases("/notation/accepted") {
@@ -63,11 +58,11 @@ fn the_sdk_reads_the_same_texts_as_elements() {
 fn the_hashes_are_those_of_the_plugins() {
     for case in cases_over("pasta", "/poseidon") {
         let hash = match elements(&case["inputs"])[..] {
-            [a] => sponge([a]),
+            [a] => Fp::poseidon([a]),
             [a, b] => aureole_preimage::digest([a, b]),
-            [a, b, c] => sponge([a, b, c]),
-            [a, b, c, d] => sponge([a, b, c, d]),
-            [a, b, c, d, e] => sponge([a, b, c, d, e]),
+            [a, b, c] => Fp::poseidon([a, b, c]),
+            [a, b, c, d] => Fp::poseidon([a, b, c, d]),
+            [a, b, c, d, e] => Fp::poseidon([a, b, c, d, e]),
             _ => panic!("add this length: {case}"),
         };
         assert_eq!(to_hex(hash), case["hash"]);
@@ -81,9 +76,15 @@ fn the_hashes_are_those_of_the_plugins() {
 #[test]
 fn commitments_and_nullifiers_are_the_hashes_that_the_manual_names() {
     let [one, two] = [1, 2].map(Fp::from);
-    assert_eq!(aureole_range::commitment(1, two), sponge([one, two]));
-    assert_eq!(aureole_member::nullifier(one, two), sponge([one, two]));
-    assert_eq!(aureole_member::commitment(two), sponge([two, Fp::from(0)]));
+    assert_eq!(aureole_range::commitment(1, two), Fp::poseidon([one, two]));
+    assert_eq!(
+        aureole_member::nullifier(one, two),
+        Fp::poseidon([one, two])
+    );
+    assert_eq!(
+        aureole_member::commitment(two),
+        Fp::poseidon([two, Fp::from(0)])
+    );
 }
 
 /// Compares with the whole tree, filled with zeros.
