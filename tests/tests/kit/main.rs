@@ -8,6 +8,7 @@ mod author;
 mod base;
 mod beginning;
 mod choices;
+mod credentials;
 mod digest;
 mod ethereum;
 mod forks;
