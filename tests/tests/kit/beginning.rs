@@ -79,6 +79,12 @@ fn a_copy_of_a_first_party_plugin_proves_its_example_under_its_own_name() -> any
             .text()?;
         let tested = author.run(&["plugin", "test", &name])?.text()?;
         assert!(tested.contains("1 of 1 "), "{tested}");
+        // The copy's workflow also runs these two.
+        author.run(&["plugin", "fuzz", &name])?.text()?;
+        let pin = format!("{name}/key.digest");
+        author
+            .run(&["plugin", "check", &name, "--pinned", &pin])?
+            .text()?;
         let source = fs::read_to_string(author.path().join(&name).join("src/plugin.rs"))?;
         assert!(source.contains(&format!("\"{name}\"")), "{source}");
     }

@@ -99,7 +99,8 @@ impl Original {
     pub(super) fn files(self, template: &[(&'static str, &str)]) -> Vec<(&'static str, String)> {
         let (plugin, sources): (&str, &[(&str, &str)]) = match self {
             Self::Merkle => sources!("merkle": "src/lib.rs", "src/circuit.rs", "src/limits.rs",
-                "src/plugin.rs", "src/tree.rs", "src/example.json", "tests/circuit.rs"),
+                "src/plugin.rs", "src/tree.rs", "src/example.json", "tests/circuit.rs",
+                "audit.toml"),
             Self::Range => sources!("range": "src/lib.rs", "src/circuit.rs", "src/limits.rs",
                 "src/plugin.rs", "src/example.json", "tests/circuit.rs"),
             Self::Member => sources!("member": "src/lib.rs", "src/circuit.rs", "src/group.rs",
