@@ -102,6 +102,18 @@ pub fn tear(log: &Path, newest: &NewestRecord, random: &mut Random) -> anyhow::R
     Ok(gone.len())
 }
 
+/// The files below a folder that contain a text.
+///
+/// # Errors
+/// When a folder cannot be read.
+pub fn files_with(folder: &Path, text: &str) -> anyhow::Result<Vec<PathBuf>> {
+    let mut found = files(folder)?;
+    // A running node may have removed a file meanwhile.
+    found
+        .retain(|file| String::from_utf8_lossy(&fs::read(file).unwrap_or_default()).contains(text));
+    Ok(found)
+}
+
 /// The files below a folder, in the order of their names; none when it is not there.
 ///
 /// # Errors

@@ -187,14 +187,12 @@ async fn an_erased_task_leaves_every_disk_and_a_shared_blob_stays_for_its_other_
         let shared = task.receipt.context("no receipt")?.public_inputs_digest;
         archived(cluster).await?;
         let away = cluster.follower().await?;
-        let has_label = |cluster: &Cluster, name: &str| {
-            let data = cluster.server(name)?.data_dir();
-            let files = ["archive.sqlite", "archive.sqlite-wal"];
-            let bytes = files.map(|file| fs::read(data.join(file)).unwrap_or_default());
-            anyhow::Ok(String::from_utf8_lossy(&bytes.concat()).contains("planted"))
+        let with_label = |cluster: &Cluster, name: &str| {
+            damage::files_with(&cluster.server(name)?.data_dir(), "planted")
         };
         eventually("the label in a follower's copy", || async {
-            Ok(has_label(cluster, &away)?.then_some(()))
+            let mut files = with_label(cluster, &away)?.into_iter();
+            Ok(files.find(|file| file.to_string_lossy().contains("archive.sqlite")))
         })
         .await?;
         cluster.server_mut(&away)?.kill()?;
@@ -202,6 +200,17 @@ async fn an_erased_task_leaves_every_disk_and_a_shared_blob_stays_for_its_other_
             .client(&cluster.leader().await?)?
             .erase(&task.id)
             .await?;
+        // The others purge their logs, so the follower learns of the erasure only from a snapshot.
+        eventually("running members without the label", || async {
+            // The command fails for the follower, and still collects on the others.
+            drop(cluster.operate(&["gc"]).await);
+            let mut files = Vec::new();
+            for name in cluster.coordinators().iter().filter(|name| **name != away) {
+                files.extend(with_label(cluster, name)?);
+            }
+            Ok(files.is_empty().then_some(()))
+        })
+        .await?;
         cluster.start_server(&away)?;
         cluster.ready().await?;
         let is_gone = async |cluster: &Cluster, digest: &str| {
@@ -212,7 +221,7 @@ async fn an_erased_task_leaves_every_disk_and_a_shared_blob_stays_for_its_other_
                         .server(&name)?
                         .data_dir()
                         .join(damage::blob(digest)?);
-                    if blob.exists() || has_label(cluster, &name)? {
+                    if blob.exists() || !with_label(cluster, &name)?.is_empty() {
                         return Ok(None);
                     }
                 }

@@ -12,7 +12,7 @@ use aureole_client::rest::{
 use aureole_client::{Client, TaskQuery};
 use aureole_servers::{Postgres, Redis};
 use aureole_tests::{
-    KEY, Node, Options, Receiver, cli, eventually, http, plugin_path, preimage_input,
+    KEY, Node, Options, Receiver, cli, damage, eventually, http, plugin_path, preimage_input,
 };
 use futures::TryStreamExt as _;
 use serde_json::{Value, json};
@@ -67,13 +67,6 @@ fn code<T>(answer: Result<T, aureole_client::Error>) -> Option<String> {
     answer.err()?.code().map(str::to_owned)
 }
 
-fn sqlite_has(node: &Node, text: &str) -> bool {
-    ["archive.sqlite", "archive.sqlite-wal"].iter().any(|name| {
-        let bytes = fs::read(node.data_dir().join(name)).unwrap_or_default();
-        String::from_utf8_lossy(&bytes).contains(text)
-    })
-}
-
 /// No way to read a task shows what was erased.
 async fn shows_nothing_of(client: &Client, whole: &Task) -> anyhow::Result<()> {
     let id = &whole.id;
@@ -98,6 +91,7 @@ async fn shows_nothing_of(client: &Client, whole: &Task) -> anyhow::Result<()> {
     for refusal in [
         code(client.proof(id).await),
         code(client.proof_file(id).await),
+        code(client.bundle(id).await),
         code(client.receipt(id).await),
         code(client.submit_once("erased", &request(ODD)?).await),
     ] {
@@ -184,7 +178,10 @@ async fn a_bad_label_is_refused_with_its_place_and_makes_no_task() -> anyhow::Re
 async fn an_erased_task_loses_its_data_and_its_event_while_the_log_and_the_bill_stay()
 -> anyhow::Result<()> {
     let receiver = Receiver::answering(503)?;
-    let mut node = node_with(Receiver::config(&[&receiver], 600_000)).await?;
+    let operators = aureole_servers::free_address()?.to_string();
+    let webhooks = Receiver::config(&[&receiver], 600_000);
+    let config = format!("[tls]\nenabled = false\n[cluster]\nlisten = \"{operators}\"\n{webhooks}");
+    let mut node = node_with(config).await?;
     let client = node.client()?;
     let webhook = WebhookRequest {
         url: receiver.url(),
@@ -209,6 +206,8 @@ async fn an_erased_task_loses_its_data_and_its_event_while_the_log_and_the_bill_
         client.bill(None, None, None).await?,
     );
 
+    let with_label = || damage::files_with(&node.data_dir(), "planted");
+    assert!(!with_label()?.is_empty());
     client.erase(&task.id).await?;
     shows_nothing_of(&client, &task).await?;
     let waiting = client.deliveries(&webhook).await?.deliveries;
@@ -216,8 +215,13 @@ async fn an_erased_task_loses_its_data_and_its_event_while_the_log_and_the_bill_
         Vec::from_iter(waiting.iter().map(|event| &event.task)),
         [&twin.id]
     );
-    crate::repeats::in_archive(&node, &task.id).await?;
-    assert!(!sqlite_has(&node, "planted"));
+    let folder = tempfile::tempdir()?;
+    eventually("a data folder without the label", || async {
+        let collect = ["cluster", "gc", "--coordinator", &operators];
+        cli::aureole(None, folder.path(), collect)?.text()?;
+        Ok(with_label()?.is_empty().then_some(()))
+    })
+    .await?;
     assert_eq!(client.log_checkpoint().await?, log);
     node.kill()?;
     node.restart()?;
@@ -236,7 +240,7 @@ async fn an_erasure_reaches_postgres_and_hides_the_copies_in_redis() -> anyhow::
         format!("[archive]\nurl = \"{url}\"\nledger_tasks = 0\n[cache]\nurl = \"{cache}\"\n");
     let node = node_with(config).await?;
     let (client, task) = (node.client()?, proved(&node, "erased", ODD).await?);
-    let rows = "SELECT (SELECT count(*) FROM labels) + count(*) FROM tasks WHERE document LIKE '%planted%'";
+    let rows = "SELECT (SELECT count(*) FROM task_labels) + count(*) FROM tasks WHERE document LIKE '%planted%'";
     let has_rows = async |count: &str| {
         eventually("the rows with the label", || async {
             Ok((postgres.query(&url, rows)? == count).then_some(()))
@@ -246,10 +250,8 @@ async fn an_erasure_reaches_postgres_and_hides_the_copies_in_redis() -> anyhow::
     has_rows("2").await?;
     eventually("a copy in the cache", || async {
         client.task(&task.id, Duration::ZERO).await?;
-        Ok(redis
-            .command(&["KEYS", "*:document:*"])?
-            .contains("document")
-            .then_some(()))
+        let count = redis.command(&["KEYS", "*:document:*"])?;
+        Ok((count != "0").then_some(()))
     })
     .await?;
     client.erase(&task.id).await?;

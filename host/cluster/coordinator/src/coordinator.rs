@@ -1,6 +1,7 @@
 //! A coordinator: one member of the Raft group, with its public interface.
 
 mod claims;
+mod compaction;
 mod faults;
 
 use std::fmt;
@@ -32,7 +33,7 @@ use crate::group::{LeaderWatch, MayBeStale};
 use crate::hub::{Hub, WorkerStatus};
 use crate::inner::Inner;
 use crate::leadership;
-use crate::limits::{MESSAGE_BYTES_MAX, START_PATIENCE};
+use crate::limits::MESSAGE_BYTES_MAX;
 use crate::members::{AuditRecorder, ClusterStatus, MemberError, MembersService, Origin, Verb};
 use crate::network::RaftService;
 use crate::placement::Placement;
@@ -520,39 +521,6 @@ impl Coordinator {
     /// Stops granting leases, as the first step of a shutdown. Running tasks may still complete.
     pub fn quiesce(&self) {
         self.inner.hub.quiesce();
-    }
-
-    /// Writes a snapshot of everything applied so far, and waits for it.
-    ///
-    /// # Errors
-    /// [`ProposeError::Stopped`] when the member stopped, or its disk stays full for half a minute.
-    pub async fn compact(&self) -> Result<(), ProposeError> {
-        let stopped = |reason: String| ProposeError::Stopped { reason };
-        let raft = &self.inner.group.raft;
-        let (applied, mut seen) = {
-            let metrics = raft.metrics();
-            let metrics = metrics.borrow();
-            (metrics.last_applied, metrics.snapshot)
-        };
-        // A snapshot in progress may be of an earlier state, and blocks a new one. So repeat.
-        loop {
-            raft.trigger()
-                .snapshot()
-                .await
-                .map_err(|error| stopped(error.to_string()))?;
-            let metrics = raft
-                .wait(Some(START_PATIENCE))
-                .metrics(
-                    |metrics| metrics.snapshot >= applied || metrics.snapshot > seen,
-                    "a snapshot of what was applied",
-                )
-                .await
-                .map_err(|error| stopped(error.to_string()))?;
-            if metrics.snapshot >= applied {
-                return Ok(());
-            }
-            seen = metrics.snapshot;
-        }
     }
 
     /// Returns the digest of the applied state. It is equal on members that applied the same log.

@@ -30,6 +30,7 @@ pub(crate) use self::reads::{Reads, confirm};
 use crate::clock::LedgerClock;
 use crate::identity::Identity;
 use crate::leadership::MemberHealth;
+use crate::log::LogTail;
 use crate::machine::Facts;
 use crate::members::MemberTls;
 use crate::network::Network;
@@ -49,6 +50,7 @@ pub(crate) struct Group {
     pub(crate) settings: BTreeMap<String, String>,
     pub(crate) tls: Option<Arc<dyn MemberTls>>,
     pub(crate) raft: Raft,
+    pub(crate) log: LogTail,
     pub(crate) timeouts: Timeouts,
     pub(crate) facts: Arc<Facts>,
     pub(crate) clock: Arc<LedgerClock>,

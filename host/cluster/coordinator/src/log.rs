@@ -95,6 +95,11 @@ impl LogTail {
         locked(&self.0.upgrade()?).memory.last()
     }
 
+    /// Returns the index of the last entry up to this one in which the ledger forgets erased tasks.
+    pub(crate) fn last_erasure(&self, upto: u64) -> Option<u64> {
+        locked(&self.0.upgrade()?).memory.last_erasure(upto)
+    }
+
     pub(crate) fn write(&self) -> Option<WriteTime> {
         locked(&self.0.upgrade()?).last_write
     }

@@ -131,10 +131,11 @@ fn joined(
         let facts = Arc::clone(&machine.facts);
         let process = getrandom::u64().map_err(|error| failed(&error))?;
         let timeouts = config.timeouts();
+        let tail = log.newest();
         let network = Network::new(
             Arc::clone(&identity),
             dial,
-            log.newest(),
+            tail.clone(),
             snapshots.clone(),
             timeouts,
         );
@@ -161,6 +162,7 @@ fn joined(
             ),
             timeouts,
             raft,
+            log: tail,
             facts: Arc::clone(&facts),
             clock: Arc::new(LedgerClock::new(clock, Arc::clone(&facts))),
             held_back: watch::Sender::new("the leader has not asked every member yet".to_owned()),

@@ -9,6 +9,8 @@
 //!
 //! In an object store only the leader removes blobs, and only while no copy of the cluster uses the
 //! prefix. Each member empties its own disk of the old blobs that the store has.
+//!
+//! A collection also removes erased tasks from the member's snapshot and Raft log.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -62,6 +64,9 @@ pub enum CollectError {
     /// Another copy of the cluster could not be ruled out.
     #[error("nothing is removed from the object store, because this cluster could not claim it")]
     Claim(#[from] ClaimError),
+    /// The blobs were collected, but Raft's files were not replaced.
+    #[error("erased tasks are still in the snapshot or the Raft log, so try again: {0}")]
+    RaftFiles(String),
     /// Another member failed.
     #[error("another member could not remove its unused blobs")]
     Peer(#[from] PeerError),
@@ -74,6 +79,7 @@ pub struct Collector {
     roots: Arc<[Arc<dyn Roots>]>,
     grace: Duration,
     bucket: Option<Arc<StoreClaim>>,
+    member: Option<Coordinator>,
 }
 
 /// The result of garbage collection on one member.
@@ -117,14 +123,19 @@ impl Collector {
             roots: roots.into(),
             grace,
             bucket: None,
+            member: None,
         }
     }
 
-    /// Adds the object store of this member's configuration.
+    /// Adds the member whose Raft files a collection cleans, and the object store of its configuration.
     #[must_use]
-    pub fn with_bucket(self, bucket: Option<Bucket>, coordinator: &Coordinator) -> Self {
+    pub fn of_member(self, coordinator: &Coordinator, bucket: Option<Bucket>) -> Self {
         let bucket = bucket.map(|bucket| Arc::new(StoreClaim::new(bucket, coordinator.clone())));
-        Self { bucket, ..self }
+        Self {
+            bucket,
+            member: Some(coordinator.clone()),
+            ..self
+        }
     }
 
     pub(super) fn claim(&self) -> Option<&StoreClaim> {
@@ -190,11 +201,25 @@ impl Collector {
         Ok(collected)
     }
 
-    /// Removes this member's unreferenced blobs. A dry run only lists them.
+    /// Removes this member's unreferenced blobs, and what its Raft files have of erased tasks. A dry run only lists
+    /// the blobs.
     ///
     /// # Errors
     /// [`CollectError::Roots`]: nothing was removed. [`CollectError::Depot`]: some may have been.
     pub async fn collect(&self, dry_run: bool) -> Result<Collected, CollectError> {
+        // The blobs go first, because a snapshot needs room on the disk.
+        // Without the boxes, the callers' futures are nested too deeply for the compiler.
+        let collected = Box::pin(self.collect_blobs(dry_run)).await;
+        let purged = match &self.member {
+            Some(member) if !dry_run => Box::pin(member.purge_erased()).await,
+            _ => Ok(()),
+        };
+        let collected = collected?;
+        purged.map_err(CollectError::RaftFiles)?;
+        Ok(collected)
+    }
+
+    async fn collect_blobs(&self, dry_run: bool) -> Result<Collected, CollectError> {
         let (referenced, grace) = self.referenced().await.map_err(CollectError::Roots)?;
         let collected = match &self.bucket {
             Some(home) if home.bucket.is_home() => {

@@ -6,7 +6,8 @@ use std::ops::Bound;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use openraft::RaftLogId as _;
+use aureole_ledger::Command;
+use openraft::{EntryPayload, RaftLogId as _};
 
 use super::LogError;
 use super::change::Change;
@@ -24,6 +25,8 @@ struct Slot {
     place: RecordPosition,
     /// Its encoded size.
     bytes: usize,
+    /// Whether the ledger forgets erased tasks here. Earlier entries may have their data.
+    ends_erasure: bool,
     /// Cached for the newest entries, which replication and the ledger read soon after the write.
     entry: Option<Entry>,
 }
@@ -34,6 +37,8 @@ pub(super) struct Memory {
     pub(super) vote: Option<Vote>,
     pub(super) purged: Option<LogId>,
     pub(super) identity: Option<Identity>,
+    /// Whether the file may still have purged entries of erased tasks.
+    pub(super) has_erased_remains: bool,
     slots: BTreeMap<u64, Slot>,
     /// Encoded bytes of the cached entries.
     warm_bytes: usize,
@@ -94,6 +99,7 @@ impl Memory {
             log_id,
             place,
             bytes,
+            ends_erasure: ends_erasure(&entry),
             entry: Some(entry),
         };
         self.slots.insert(log_id.index, slot);
@@ -124,6 +130,9 @@ impl Memory {
     }
 
     pub(super) fn purge(&mut self, upto: LogId) {
+        // The leader's snapshot replaces entries that this member never had, and those may be erasures.
+        let skips_entries = self.last().is_none_or(|last| last.index < upto.index);
+        self.has_erased_remains |= skips_entries || self.last_erasure(upto.index).is_some();
         self.purged = Some(upto);
         while let Some(first) = self.slots.first_key_value().map(|(index, _)| *index)
             && first <= upto.index
@@ -138,6 +147,13 @@ impl Memory {
         last.map(|(_, slot)| slot.log_id).or(self.purged)
     }
 
+    /// Returns the index of the last entry up to this one that ends an erasure.
+    pub(super) fn last_erasure(&self, upto: u64) -> Option<u64> {
+        let mut slots = self.slots.range(..=upto);
+        let found = slots.rfind(|(_, slot)| slot.ends_erasure);
+        found.map(|(index, _)| *index)
+    }
+
     /// Bytes of all entries, encoded.
     pub(super) fn bytes(&self) -> u64 {
         let bytes = self.slots.values().map(|slot| slot.bytes);
@@ -146,6 +162,7 @@ impl Memory {
 
     /// Updates the positions of entries after the file was rewritten.
     pub(super) fn moved(&mut self, places: Vec<(u64, RecordPosition)>) {
+        self.has_erased_remains = false;
         for (index, place) in places {
             if let Some(slot) = self.slots.get_mut(&index) {
                 slot.place = place;
@@ -165,6 +182,14 @@ impl Memory {
         });
         found.collect()
     }
+}
+
+fn ends_erasure(entry: &Entry) -> bool {
+    let EntryPayload::Normal(batch) = &entry.payload else {
+        return false;
+    };
+    let mut commands = batch.commands().iter();
+    commands.any(|command| matches!(command, Command::ForgetErased(_)))
 }
 
 /// Reads uncached entries from the file. It keeps the last record that it read, because entries are

@@ -120,15 +120,16 @@ impl Writer {
         self.shrink()
     }
 
-    /// Rewrites the file if dropped records take up most of it.
+    /// Rewrites the file if dropped records take up most of it, or may have data of erased tasks.
     pub(super) fn shrink(&mut self) -> Result<(), LogError> {
         let (marks, found, cold) = {
             let contents = locked(&self.shared);
             let used = self.journal.used();
-            if used < LOG_REWRITE_BYTES_MIN || used / 2 < contents.memory.bytes() {
+            let memory = &contents.memory;
+            let is_mostly_dropped = used >= LOG_REWRITE_BYTES_MIN && used / 2 >= memory.bytes();
+            if !is_mostly_dropped && !memory.has_erased_remains {
                 return Ok(());
             }
-            let memory = &contents.memory;
             (marks(memory), memory.range(ALL), contents.cold())
         };
         // Done without the lock, so that readers are not blocked. No other thread changes it.

@@ -160,7 +160,7 @@ impl Member {
         let archived = ArchiveRoots::shared(&coordinator, history.archive());
         let roots: Vec<Arc<dyn Roots>> = vec![Arc::new(coordinator.clone()), archived.clone()];
         let collector =
-            Collector::new(replicated.local().clone(), roots).with_bucket(bucket, &coordinator);
+            Collector::new(replicated.local().clone(), roots).of_member(&coordinator, bucket);
         let maintainer = BlobMaintainer::start(
             BlobMaintainerConfig::default(),
             coordinator.clone(),
