@@ -15,6 +15,9 @@ use crate::client::path;
 use crate::retry::Idempotency;
 use crate::{Client, Error};
 
+/// A revocation may make the keys of other circuits, and a gateway waits this long for it.
+const REVOCATION_WAIT: Duration = Duration::from_secs(60);
+
 // === impl Client ===
 
 impl Client {
@@ -136,7 +139,7 @@ impl Client {
                 &segments,
                 &[],
                 &body,
-                Duration::ZERO,
+                REVOCATION_WAIT,
                 Idempotency::Idempotent,
             )
             .await?;

@@ -116,7 +116,7 @@ const revoke = (circuit, context, again) => dialog("Revoke the verifying key", (
       again();
     }
   }, "danger");
-  return [h("p", {}, "All proofs under this key become invalid, including existing ones. This cannot be undone."),
+  return [h("p", {}, "All proofs under this key become invalid, including existing ones. Every circuit with the same halo2 key is revoked too. This cannot be undone."),
     field("Reason", reason, "Shown with every proof under this key."), told, h("div", { class: "buttons" }, go, button("Cancel", close))];
 });
 
