@@ -6,12 +6,17 @@
 //!   numbers      witnesses     the input                     put into words
 //! ```
 
+mod borders;
 mod changes;
 mod counterexample;
 mod document;
 mod holders;
+mod natural;
+mod parts;
 mod questions;
+mod splits;
 mod survey;
+mod undecided;
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -24,9 +29,10 @@ pub use self::counterexample::Forgery;
 pub use self::document::Document;
 use self::holders::{Holders, Names};
 use self::survey::Survey;
+use self::undecided::Undecided;
 use crate::cells::{Cells, Field, public_cells};
-use crate::effort::{Effort, Stop};
-use crate::solver::{Halt, Model, Solver};
+use crate::effort::Effort;
+use crate::solver::{Model, Solver};
 use crate::{Report, Search};
 
 /// The most advice cells of a circuit that is searched. The solver needs about 300 bytes for each.
@@ -39,6 +45,11 @@ pub trait Witnesses {
     /// # Errors
     /// If the plugin could not be run.
     fn witness(&mut self, input: &str) -> Result<Option<Witness>, String>;
+
+    /// The JSON pointer at which the plugin refused the latest input, if it gave one.
+    fn refused_at(&self) -> Option<&str> {
+        None
+    }
 
     /// The author's name for each pair of advice column and row. The list may be empty.
     fn cell_names(&mut self, cells: &[(u32, u32)]) -> Vec<String>;
@@ -54,6 +65,8 @@ pub struct Example {
     pub input: Document,
     /// If the example must be impossible: the public inputs that it gives, by name.
     pub impossible: Option<BTreeMap<String, Vec<FieldElement>>>,
+    /// The JSON pointers of the parts of an impossible input that a forger may choose.
+    pub open: Vec<String>,
     /// Whether the input may be a real secret. A forged public input can repeat it, so reports then show no value.
     pub is_private: bool,
 }
@@ -73,6 +86,8 @@ pub enum Verdict {
     Refuted,
     /// Neither was shown.
     Undecided,
+    /// The solver found no values for the example's open parts. To rule them all out, it would have to invert a hash.
+    NotForged,
 }
 
 /// The verdict on one example that must be impossible.
@@ -108,9 +123,6 @@ pub struct Forge<'a> {
     pub time: Option<Duration>,
 }
 
-/// Why an example has no answer, in words.
-struct Undecided(String);
-
 /// What all examples of one circuit share.
 struct Context<'a, F> {
     forge: &'a Forge<'a>,
@@ -134,8 +146,19 @@ impl Example {
             name,
             input,
             impossible: None,
+            open: Vec::new(),
             is_private: false,
         }
+    }
+}
+
+// === impl Verdict ===
+
+impl Verdict {
+    /// Whether the example is as its author expects.
+    #[must_use]
+    pub fn passes(self) -> bool {
+        matches!(self, Self::Refuted | Self::NotForged)
     }
 }
 
@@ -170,28 +193,36 @@ impl<'a> Forge<'a> {
         report: &mut Report,
     ) {
         let context = Context::<F>::new(self, check);
-        let context = || context.as_ref().map_err(|it| Undecided(it.0.clone()));
+        let context = || context.as_ref().map_err(Undecided::clone);
         let effort = || self.time.map_or_else(Effort::unbounded, Effort::within);
         // An impossible input that the plugin refuses has no witness. It takes the cells of a good one.
         let mut known = Vec::new();
+        let mut lacking = Undecided::NoGoodExample;
         for example in self.examples.iter().filter(|it| it.impossible.is_none()) {
+            let effort = effort();
             let searched =
-                context().and_then(|it| it.search(example, plugin, &effort(), &mut known, report));
-            if let Err(Undecided(reason)) = searched {
-                let name = &example.name;
-                report.notes.push(format!(
-                    "the search for a forged proof is undecided for `{name}`: {reason}"
-                ));
+                context().and_then(|it| it.search(example, plugin, &effort, &mut known, report));
+            if let Err(reason) = searched.map_err(|reason| reason.with_clock(&effort)) {
+                reason.report(&example.name, self.params, report);
+                if let Undecided::Time | Undecided::TooLarge(_) = reason {
+                    lacking = reason;
+                }
             }
         }
         for example in self.examples.iter().filter(|it| it.impossible.is_some()) {
-            let judged = context().and_then(|it| it.judge(example, plugin, &effort(), &known));
-            let (verdict, detail) = match judged {
+            let effort = effort();
+            let judged = context().and_then(|it| it.judge(example, plugin, &effort, &known));
+            let (verdict, detail) = match judged.map_err(|reason| reason.with_clock(&effort)) {
                 Ok(None) => (
                     Verdict::Refuted,
                     "refuted: no witness satisfies the circuit".to_owned(),
                 ),
-                Err(Undecided(reason)) => (Verdict::Undecided, format!("undecided: {reason}")),
+                Err(Undecided::Open(_) | Undecided::Steps) if !example.open.is_empty() => (
+                    Verdict::NotForged,
+                    "not forged: the solver found no values for the open parts, which does not rule them out".to_owned(),
+                ),
+                Err(Undecided::NoGoodExample) => (Verdict::Undecided, format!("undecided: {lacking}")),
+                Err(reason) => (Verdict::Undecided, format!("undecided: {reason}")),
                 Ok(Some(finding)) => {
                     let detail =
                         format!("forged: {}", finding.forgery().map_or("", Forgery::claim));
@@ -231,8 +262,8 @@ impl<'a, F: Field> Context<'a, F> {
         let shape = forge.circuit.shape();
         let count = u64::from(shape.advice_columns) * u64::from(shape.rows);
         if count > CELLS_MAX {
-            return Err(Undecided(format!(
-                "the circuit has {count} advice cells, and the solver takes {CELLS_MAX}: use smaller parameters"
+            return Err(Undecided::TooLarge(format!(
+                "the circuit has {count} advice cells, and the solver takes {CELLS_MAX}"
             )));
         }
         let empty = Witness {
@@ -255,6 +286,12 @@ impl<'a, F: Field> Context<'a, F> {
     }
 
     fn solver<'b>(&'b self, effort: &'b Effort) -> Result<Solver<'b, F>, Undecided> {
+        let too_large = |reason| match reason {
+            Undecided::Steps => {
+                Undecided::TooLarge("the constraints have too many terms for the solver".to_owned())
+            }
+            other => other,
+        };
         let model = match self.model.get() {
             Some(model) => model,
             None => {
@@ -262,11 +299,12 @@ impl<'a, F: Field> Context<'a, F> {
                     self.forge.circuit.circuit(),
                     self.forge.circuit.shape().rows_usable,
                 );
-                let model = Model::new(&circuit.constraint_system, &self.cells, rows, effort)?;
+                let model = Model::new(&circuit.constraint_system, &self.cells, rows, effort);
+                let model = model.map_err(|stop| too_large(stop.into()))?;
                 self.model.get_or_init(|| model)
             }
         };
-        Ok(Solver::new(model, effort)?)
+        Solver::new(model, effort).map_err(|halt| too_large(halt.into()))
     }
 
     /// Whether a witness passes both checks of the constraints.
@@ -289,33 +327,20 @@ impl<'a, F: Field> Context<'a, F> {
     ) -> Result<(), Undecided> {
         let witness = plugin
             .witness(&example.input.to_json())
-            .map_err(Undecided)?;
-        let witness = witness.ok_or_else(|| Undecided("the plugin refuses it".to_owned()))?;
-        let (mut survey, holders) = self.locate(example, &witness, plugin, effort)?;
-        let asked = match holders.unknown() {
-            Some(unknown) => Err(unknown),
-            None => self.ask(example, &survey, &holders, effort, report),
-        };
+            .map_err(Undecided::Failed)?;
+        let witness = witness
+            .ok_or_else(|| Undecided::Failed("the plugin refuses the example".to_owned()))?;
+        let located = self.locate(example, &witness, plugin, effort);
+        let (mut survey, holders) = located.map_err(|reason| match reason {
+            Undecided::Steps => Undecided::TooLarge(
+                "the solver used all its steps to find the input's cells".to_owned(),
+            ),
+            other => other,
+        })?;
+        report.finished &= !survey.is_hurried;
+        let asked = self.ask(example, &survey, &holders, plugin, effort, report);
         survey.trials = Vec::new();
         known.push((survey, holders));
         asked
-    }
-}
-
-impl From<Halt> for Undecided {
-    fn from(halt: Halt) -> Self {
-        Self(match halt {
-            Halt::Conflict => "no witness satisfies the circuit, whatever the input is".to_owned(),
-            Halt::Limit => "the solver reached its limit of steps or time".to_owned(),
-        })
-    }
-}
-
-impl From<Stop> for Undecided {
-    fn from(stop: Stop) -> Self {
-        match stop {
-            Stop::Unfinished => Halt::Limit.into(),
-            Stop::Missing(what) => Self(format!("{what} is missing")),
-        }
     }
 }

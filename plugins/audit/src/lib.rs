@@ -50,7 +50,7 @@ pub use freedom::{Freedom, FreedomError, Unknown, freedom};
 #[cfg(feature = "findings")]
 pub use input::{numbers_in, public_inputs_in};
 #[cfg(all(feature = "sdk", feature = "findings"))]
-pub use plugin::{Failure, audit, audit_examples, impossible};
+pub use plugin::{Failure, audit, audit_examples, impossible, impossible_with_open};
 pub use report::{Finding, FoundCell, Report};
 pub use search::{Search, SearchError};
 #[cfg(feature = "sdk")]

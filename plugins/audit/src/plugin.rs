@@ -19,7 +19,7 @@ pub enum Failure {
     #[error(
         "the circuit may lack constraints:\n\n{}\
          Accept a harmless finding with `aureole plugin fuzz --accept WORDS --reason TEXT`.",
-        String::from_iter(.0.open().map(|it| format!("SUSPICIOUS: {it}\n\n")))
+        String::from_iter(.0.open().map(|it| format!("{}: {it}\n\n", it.mark())))
     )]
     Findings(Box<Report>),
     /// The search could not run, for this reason.
@@ -28,13 +28,17 @@ pub enum Failure {
 }
 
 /// The plugin `P` with these parameters, without the sandbox.
-struct Native<'a, P>(&'a str, PhantomData<P>);
+struct Native<'a, P> {
+    params: &'a str,
+    refused_at: Option<String>,
+    plugin: PhantomData<P>,
+}
 
 /// Looks for missing constraints around the witness of one input, as `aureole plugin fuzz` does. It reads `audit.toml`
 /// in the current folder, which under `cargo test` is the crate's.
 ///
 /// # Errors
-/// If there is a finding that the file does not accept, if the input gives no valid witness, or if `shape` and `assign`
+/// If there is a finding that the file does not accept, such as a solver that could not start, if the input gives no valid witness, or if `shape` and `assign`
 /// lay out different circuits.
 pub fn audit<P: AnyPlugin>(params_json: &str, input_json: &str) -> Result<Report, Failure> {
     let accepted = accepted()?;
@@ -78,11 +82,25 @@ pub fn impossible<P: AnyPlugin>(
     input_json: &str,
     public_json: &str,
 ) -> Result<(), Failure> {
+    impossible_with_open::<P>(params_json, input_json, public_json, &[])
+}
+
+/// As [`impossible`], but a forger may choose the parts of the input at these JSON pointers.
+///
+/// # Errors
+/// As [`impossible`], but the example also passes if the solver finds no such values and cannot rule them out.
+pub fn impossible_with_open<P: AnyPlugin>(
+    params_json: &str,
+    input_json: &str,
+    public_json: &str,
+    open: &[&str],
+) -> Result<(), Failure> {
     let circuit = native::check::<P>(params_json).map_err(not_run)?;
     let annotations = native::annotate::<P>(params_json).map_err(not_run)?;
     let public = public_inputs_in(&public_json.parse().map_err(not_run)?);
     let mut examples = vec![Example {
         impossible: Some(public.map_err(Failure::NotRun)?),
+        open: open.iter().map(|pointer| (*pointer).to_owned()).collect(),
         ..example::<P>("the given input", input_json)?
     }];
     for good in P::Plugin::EXAMPLES {
@@ -95,7 +113,7 @@ pub fn impossible<P: AnyPlugin>(
     finish::<P>(forge, &accepted()?, &mut report)?;
     report.findings.retain(|it| it.rule == "impossible");
     match report.judgements() {
-        [only] if only.verdict == Verdict::Refuted => Ok(()),
+        [only] if only.verdict.passes() => Ok(()),
         [only] if only.verdict == Verdict::Undecided => Err(Failure::NotRun(only.detail.clone())),
         _ => Err(Failure::Findings(Box::new(report))),
     }
@@ -120,7 +138,11 @@ fn finish<P: AnyPlugin>(
     report: &mut Report,
 ) -> Result<(), Failure> {
     let (params, input_cells) = (forge.params, &accepted.input_cells());
-    let mut plugin = Native::<P>(params, PhantomData);
+    let mut plugin = Native::<P> {
+        params,
+        refused_at: None,
+        plugin: PhantomData,
+    };
     Forge {
         input_cells,
         ..forge
@@ -157,13 +179,21 @@ fn text(bytes: Vec<u8>) -> Result<String, Failure> {
 
 impl<P: AnyPlugin> Witnesses for Native<'_, P> {
     fn witness(&mut self, input: &str) -> Result<Option<Witness>, String> {
-        let params = self.0;
-        let witness = panic::catch_unwind(|| native::witness::<P>(params, input).ok());
-        Ok(witness.ok().flatten())
+        let params = self.params;
+        let witness = panic::catch_unwind(|| native::witness::<P>(params, input)).ok();
+        self.refused_at = match &witness {
+            Some(Err(native::Error::Input(problem))) => Some(problem.path.clone()),
+            _ => None,
+        };
+        Ok(witness.and_then(Result::ok))
+    }
+
+    fn refused_at(&self) -> Option<&str> {
+        self.refused_at.as_deref()
     }
 
     fn cell_names(&mut self, cells: &[(u32, u32)]) -> Vec<String> {
-        native::cell_names::<P>(self.0, cells).unwrap_or_default()
+        native::cell_names::<P>(self.params, cells).unwrap_or_default()
     }
 }
 

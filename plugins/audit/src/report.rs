@@ -6,7 +6,7 @@ use std::fmt;
 use aureole_ir::{Lint, unprintable};
 
 use crate::probe::Counts;
-use crate::{Forgery, Judgement, Verdict};
+use crate::{Forgery, Judgement};
 
 /// The places that a finding's text shows. Its data has more.
 const PLACES_SHOWN: usize = 3;
@@ -41,10 +41,10 @@ pub struct Report {
 #[non_exhaustive]
 pub struct Finding {
     /// `gate_off`, `apart`, `untied`, `small`, `unbound`, `free`, `together`, `unread`, `second_result`, `refused_input`,
-    /// `impossible`, `more_free_cells`, or a lint's code.
+    /// `impossible`, `more_free_cells`, `not_searched`, or a lint's code.
     pub rule: &'static str,
     /// The region's name without its namespaces, and with `#` for each number. For a lint, the item that it is about.
-    /// For `refused_input`, the field of the input.
+    /// For `refused_input`, the field of the input. For `not_searched`, the cause.
     pub region: String,
     /// The name of a gate of the first cell, with `#` for each number. It may be empty.
     pub gate: String,
@@ -222,15 +222,15 @@ impl Report {
         self.findings.iter().filter(|it| it.accepted.is_none())
     }
 
-    /// Whether the search reached its end, the author has accepted all its findings, and all impossible examples are
-    /// refuted.
+    /// Whether the search reached its end, the author has accepted all its findings, and all impossible examples
+    /// pass.
     #[must_use]
     pub fn passes(&self) -> bool {
-        let are_refuted = self
+        let are_impossible = self
             .judgements
             .iter()
-            .all(|it| it.verdict == Verdict::Refuted);
-        self.finished && self.open().next().is_none() && are_refuted
+            .all(|judgement| judgement.verdict.passes());
+        self.finished && self.open().next().is_none() && are_impossible
     }
 
     /// The verdicts on the examples that must be impossible.
@@ -305,6 +305,8 @@ impl Report {
                 None => self.findings.push(finding),
             }
         }
+        self.findings
+            .sort_by_key(|finding| finding.rule != Finding::NOT_SEARCHED);
         self.notes.retain(|it| !other.notes.contains(it));
         self.notes.extend(other.notes);
         for (region, count) in other.free_cells {
@@ -322,10 +324,23 @@ impl Report {
 // === impl Finding ===
 
 impl Finding {
+    /// The rule of the finding that the solver could not start. Such findings come first.
+    pub const NOT_SEARCHED: &'static str = "not_searched";
+
     /// Its rule, region and gate.
     #[must_use]
     pub fn key(&self) -> (&str, &str, &str) {
         (self.rule, &self.region, &self.gate)
+    }
+
+    /// The word with which a report begins it.
+    #[must_use]
+    pub fn mark(&self) -> &'static str {
+        match self.rule {
+            _ if self.accepted.is_some() => "accepted",
+            Self::NOT_SEARCHED => "NOT SEARCHED",
+            _ => "SUSPICIOUS",
+        }
     }
 
     /// The counterexample, if the solver found one.

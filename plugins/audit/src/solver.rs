@@ -4,6 +4,7 @@
 //! variables, which wakes their other constraints. Every step keeps all solutions, so a conflict proves that there is
 //! none. The reverse does not hold: the solver cannot invert a hash or solve a system of high degree.
 
+mod backward;
 mod choices;
 mod equations;
 mod lookups;

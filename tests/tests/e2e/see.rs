@@ -201,10 +201,65 @@ fn fuzz_has_no_finding_in_the_first_party_circuits_and_counts_their_free_values(
 }
 
 #[test]
+fn a_search_whose_solver_cannot_start_says_so_first_and_fails_until_that_is_accepted()
+-> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    fs::copy(plugin_path("merkle")?, folder.path().join("it.wasm"))?;
+    fs::write(folder.path().join("input.json"), merkle_input().to_string())?;
+    let line = "plugin fuzz it.wasm --input input.json";
+    let ran = alone(folder.path(), line)?;
+    let first = "NOT SEARCHED: the search for a forged proof did not run: the cells that hold `/leaves` are not known";
+    assert!(
+        ran.code == Some(1) && ran.stdout.starts_with(first),
+        "{ran:?}"
+    );
+    let said = alone(folder.path(), "plugin test it.wasm --input input.json")?.text()?;
+    assert!(said.contains("as expected, but the search"), "{said}");
+
+    alone(
+        folder.path(),
+        &format!("{line} --accept /leaves --reason reviewed"),
+    )?
+    .text()?;
+    let said = alone(folder.path(), line)?.text()?;
+    assert!(
+        said.starts_with("accepted: the search") && said.contains("the solver did not run"),
+        "{said}"
+    );
+    Ok(())
+}
+
+#[test]
+fn fuzz_of_a_components_file_reads_the_examples_of_the_current_or_the_given_folder()
+-> anyhow::Result<()> {
+    let folder = folder()?;
+    let examples = json!([
+        {"name": "good", "input": {"low": 10, "high": 5}, "expect": "proves"},
+        {"name": "any high part", "input": {"low": 99, "high": 5}, "open": ["/high"], "expect": "impossible"},
+    ]);
+    let inner = folder.path().join("crate");
+    fs::create_dir(&inner)?;
+    fs::write(inner.join("aureole-tests.json"), examples.to_string())?;
+    for (from, line) in [
+        (&*inner, "plugin fuzz ../leaky.wasm"),
+        (folder.path(), "plugin fuzz leaky.wasm --examples crate"),
+    ] {
+        let said = alone(from, line)?.stdout;
+        assert!(
+            said.contains("= example: `good`") && said.contains("`any high part`: refuted"),
+            "{said}"
+        );
+    }
+    Ok(())
+}
+
+#[test]
 fn fuzz_of_a_large_circuit_keeps_to_its_time_and_says_what_it_left_out() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let file = plugin_path("merkle")?.display().to_string();
     fs::write(folder.path().join("input.json"), merkle_input().to_string())?;
+    let names = Path::new(env!("CARGO_MANIFEST_DIR")).join("../plugins/merkle/audit.toml");
+    fs::copy(names, folder.path().join("audit.toml"))?;
     let fuzz = |time| {
         let line = [
             "--output",

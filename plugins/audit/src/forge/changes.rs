@@ -12,7 +12,7 @@ const SINGLY_MAX: usize = 16;
 /// Other values for some leaves of an input.
 #[derive(Clone)]
 pub(super) struct Change<F> {
-    /// In the order of the leaves.
+    /// In the order of the leaves. If a leaf's integer is too large for the field, the value is added to it.
     pub(super) values: Vec<(usize, F)>,
     /// What happened, without a value of the input. `{0}` and `{1}` stand for the changed leaves.
     pub(super) words: &'static str,
@@ -63,6 +63,15 @@ pub(super) fn of_one<F: Field>((leaf, value): (usize, F)) -> impl Iterator<Item 
         (value + power(64), "{0} + 2^64"),
         (value + power(128), "{0} + 2^128"),
     ];
+    changes.into_iter().map(move |(value, words)| Change {
+        values: vec![(leaf, value)],
+        words,
+    })
+}
+
+/// The changes of an integer that is too large for the field. A modulus may have to stay odd.
+pub(super) fn of_long<F: Field>(leaf: usize) -> impl Iterator<Item = Change<F>> {
+    let changes = [(F::ONE, "{0} + 1"), (F::ONE.double(), "{0} + 2")];
     changes.into_iter().map(move |(value, words)| Change {
         values: vec![(leaf, value)],
         words,

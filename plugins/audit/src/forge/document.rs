@@ -4,6 +4,7 @@ use std::fmt;
 
 use aureole_ir::FieldElement;
 
+use super::natural::{self, Natural};
 use crate::cells::Field;
 use crate::solver::Wide;
 
@@ -39,6 +40,11 @@ pub(super) struct Leaf {
 impl Document {
     pub(super) fn to_json(&self) -> String {
         self.with(|_| None)
+    }
+
+    pub(super) fn has_fields_of(&self, other: &Self) -> bool {
+        let others = other.leaves.iter().map(|leaf| &leaf.pointer);
+        self.leaves.iter().map(|leaf| &leaf.pointer).eq(others)
     }
 
     /// The ways to write the input with other numbers. The plugin refuses the numbers only if it refuses each way.
@@ -85,6 +91,25 @@ impl Leaf {
         Some(if is_negative { -value } else { value })
     }
 
+    /// Its number, also if that is too large for the field.
+    pub(super) fn natural<F: Field>(&self) -> Option<Natural> {
+        let value = self.value::<F>().map(Natural::of);
+        value.or_else(|| Natural::parse(self.text.trim_matches('"')))
+    }
+
+    /// Its number after a [change](super::changes::Change) to this value.
+    pub(super) fn natural_after<F: Field>(&self, value: F) -> Option<Natural> {
+        match self.value::<F>() {
+            Some(_) => Some(Natural::of(value)),
+            None => Natural::parse(&self.plus(value)?),
+        }
+    }
+
+    fn plus<F: Field>(&self, value: F) -> Option<String> {
+        let summand = Wide::of(value).to_u64()?.try_into().ok()?;
+        natural::plus(self.text.trim_matches('"'), summand)
+    }
+
     pub(super) fn has_text_of(&self, other: &Self) -> bool {
         self.text == other.text
     }
@@ -97,6 +122,11 @@ impl Leaf {
 
     /// Another number as the author wrote this one, and as a field element if that differs.
     fn spellings<F: Field>(&self, value: F) -> [String; 2] {
+        if self.value::<F>().is_none()
+            && let Some(sum) = self.plus(value)
+        {
+            return [(); 2].map(|()| format!("\"{sum}\""));
+        }
         let (number, (magnitude, is_negative)) = (Wide::of(value), Wide::signed(value));
         let element = match number.bits() <= DECIMAL_BITS {
             true => format!("\"{number}\""),

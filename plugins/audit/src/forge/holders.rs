@@ -4,7 +4,8 @@
 //! In this order, a part of the input is held by:
 //! 1. the cells that the author names for it, or the public input that has its name and its values;
 //! 2. the earliest cell that follows its number through all changes;
-//! 3. if the plugin accepts no change: the only cell with its number that does not follow from other held cells, or
+//! 3. the cells that hold [its digits](super::splits);
+//! 4. if the plugin accepts no change: the only cell with its number that does not follow from other held cells, or
 //!    else all cells with its number.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -12,9 +13,10 @@ use std::rc::Rc;
 
 use aureole_ir::{ASSIGNED_TWICE, ColumnKind, FieldElement, Witness, parse_element};
 
+use super::parts::{Digits, Part};
 use super::survey::Survey;
 use super::{Context, Example, Undecided, Witnesses};
-use crate::cells::{CONSTANT, Field, scrambled};
+use crate::cells::{CONSTANT, Field};
 use crate::effort::Effort;
 use crate::report::without_numbers;
 use crate::solver::Wide;
@@ -25,14 +27,8 @@ const NAMES_AT_ONCE: usize = 20_000;
 /// The most cells whose names are asked for, unless `audit.toml` has names. Each call lays the circuit out again.
 const NAMES_MAX: usize = 10 * NAMES_AT_ONCE;
 
-/// A number with more bits is in no cell by chance.
-const CHANCE_BITS: u32 = 32;
-
 /// A public number with at most so many bits may be a bound or a target. No hash is this small.
 const TARGET_BITS: u32 = 128;
-
-/// The parts of the input that one message names.
-const PARTS_SHOWN: usize = 4;
 
 /// The classes by the author's names.
 pub(super) type Names = BTreeMap<String, Vec<usize>>;
@@ -41,12 +37,14 @@ pub(super) type Names = BTreeMap<String, Vec<usize>>;
 pub(super) struct Holders {
     /// For each leaf, the class that has its number.
     pub(super) of_leaf: Vec<Option<usize>>,
-    /// Named classes that the plugin computes from a part of the input, such as the path in a list of leaves.
-    pub(super) derived: Vec<usize>,
+    /// The classes that the plugin computes from the input, such as an index's bits or the path in a list of leaves.
+    pub(super) parts: Vec<Part>,
     /// Classes that may hold a number that no other class is known to hold.
     pub(super) doubtful: Vec<usize>,
     /// The public classes that repeat a leaf, each with that leaf.
     pub(super) public: Vec<(usize, usize)>,
+    /// For each leaf, whether public classes have its number or its digits.
+    pub(super) is_public: Vec<bool>,
     /// The public classes that change with the input.
     pub(super) results: Vec<usize>,
     /// The public classes that do not change with the input, so that the verifier chooses them.
@@ -62,13 +60,14 @@ pub(super) struct Holders {
 impl Holders {
     /// Why the input cannot be held, if it cannot.
     pub(super) fn unknown(&self) -> Option<Undecided> {
-        let parts = Vec::from_iter(self.unknown.iter().take(PARTS_SHOWN).map(String::as_str));
-        (!parts.is_empty()).then(|| {
-            Undecided(format!(
-                "the cells that hold {} are not known: name them below [inputs] in audit.toml",
-                parts.join(", ")
-            ))
-        })
+        let parts = Vec::from_iter(self.unknown.iter().cloned());
+        (!parts.is_empty()).then_some(Undecided::UnknownCells(parts))
+    }
+
+    fn derived(&self) -> impl Iterator<Item = usize> {
+        self.parts
+            .iter()
+            .flat_map(|part| part.classes.iter().copied())
     }
 
     /// The holders with these numbers, and the derived classes with their values in a witness.
@@ -79,18 +78,38 @@ impl Holders {
             .zip(numbers)
             .filter_map(|(class, number)| class.zip(*number));
         direct
-            .chain(self.derived.iter().map(|it| (*it, values[*it])))
+            .chain(self.derived().map(|class| (class, values[class])))
+            .collect()
+    }
+
+    /// The public inputs that the verifier knows for these numbers: those that repeat one, and those that it chooses.
+    pub(super) fn verifiers<F: Field>(
+        &self,
+        numbers: &[Option<F>],
+        values: &[F],
+    ) -> Vec<(usize, F)> {
+        let repeating = BTreeSet::from_iter(self.public.iter().map(|public| public.0));
+        let repeated = self
+            .public
+            .iter()
+            .filter_map(|(class, leaf)| Some((*class, numbers[*leaf]?)));
+        let chosen = self
+            .chosen
+            .iter()
+            .filter(|class| !repeating.contains(class));
+        repeated
+            .chain(chosen.map(|class| (*class, values[*class])))
             .collect()
     }
 
     /// Records that a part's cells are not known. An entry of a list stands for the list.
     fn give_up(&mut self, pointer: &str) {
-        let list = pointer.trim_end_matches(|it: char| it.is_ascii_digit());
-        self.unknown
-            .insert(match list.strip_suffix('/').unwrap_or(pointer) {
-                "" => "the input".to_owned(),
-                part => format!("`{part}`"),
-            });
+        let is_field = |step: &&str| step.parse::<usize>().is_err();
+        let fields = Vec::from_iter(pointer.split('/').take_while(is_field));
+        self.unknown.insert(match &*fields.join("/") {
+            "" => "the input".to_owned(),
+            part => format!("`{part}`"),
+        });
     }
 }
 
@@ -112,34 +131,25 @@ impl<F: Field> Context<'_, F> {
         // A list that is filled up, or a field with a default, has cells for numbers that the example lacks.
         for (pointer, extended) in input.extensions.iter().filter(|it| !named.contains(&it.0)) {
             whole.check(0)?;
-            let other = plugin.witness(extended).map_err(Undecided)?;
+            let other = plugin.witness(extended).map_err(Undecided::Failed)?;
             // An impossible input stays so when it is extended.
             let counts = |it: &Witness| example.impossible.is_some() || self.accepts(it);
             if other.is_some_and(|it| it != *witness && counts(&it)) {
                 holders.give_up(pointer);
             }
         }
-        // Witnesses are costly, so each round runs only while every leaf may still have a cell.
-        let is_hopeful = |survey: &Survey<F>| {
-            let found = self.followers(survey).into_iter().zip(&holders.is_named);
-            holders.unknown.is_empty()
-                && found
-                    .into_iter()
-                    .all(|(it, is_named)| *is_named || !it.0.is_empty())
-        };
-        if is_hopeful(&survey) {
-            survey.first_round(self, plugin, effort)?;
-        }
+        survey.first_round(self, plugin, effort)?;
         // An impossible example needs only the holders. Otherwise the changes are also the inputs that are searched.
-        let is_settled = |(leaf, (_, is_alone)): (usize, &(_, bool))| {
-            holders.is_named[leaf] || (*is_alone && survey.varies[leaf])
+        let is_settled = |(leaf, (classes, is_alone)): (usize, &(Rc<[usize]>, bool))| {
+            let is_telling = *is_alone && (survey.varies[leaf] || survey.is_large(leaf));
+            holders.is_named[leaf] || (is_telling && !classes.is_empty())
         };
         let is_done = example.impossible.is_some()
             && self.followers(&survey).iter().enumerate().all(is_settled);
-        if !is_done && is_hopeful(&survey) {
+        if !is_done {
             survey.second_round(self, plugin, effort)?;
         }
-        self.infer(&survey, &holders, is_hopeful(&survey), whole)
+        self.infer(&survey, holders, whole)
             .map(|holders| (survey, holders))
     }
 
@@ -149,6 +159,7 @@ impl<F: Field> Context<'_, F> {
         let mut holders = Holders {
             of_leaf: vec![None; leaves.len()],
             is_named: vec![false; leaves.len()],
+            is_public: vec![false; leaves.len()],
             ..Holders::default()
         };
         let mut parts = BTreeMap::<String, Vec<usize>>::new();
@@ -195,7 +206,7 @@ impl<F: Field> Context<'_, F> {
                     .zip(classes)
                     .for_each(|(leaf, class)| holders.of_leaf[*leaf] = Some(class));
             } else if is_authors {
-                holders.derived.extend(classes);
+                holders.parts.push(Part::computed(part.clone(), classes));
                 named.push(pointer);
             } else {
                 continue;
@@ -239,18 +250,9 @@ impl<F: Field> Context<'_, F> {
 
     /// For each leaf the classes that have its number in every witness, and whether it alone has those numbers.
     fn followers(&self, survey: &Survey<F>) -> Vec<(Rc<[usize]>, bool)> {
-        // A random sum of the values in all witnesses stands for those values.
-        let (mut of_classes, mut of_leaves) = (survey.own.values.clone(), survey.numbers.clone());
-        for (at, (change, sample)) in survey.samples().enumerate() {
-            let weight = scrambled(F::from(at as u64));
-            let changed = sample
-                .values
-                .iter()
-                .zip(&survey.own.values)
-                .zip(&mut of_classes);
-            for ((value, own), sum) in changed.filter(|it| it.0.0 != it.0.1) {
-                *sum += weight * (*value - own);
-            }
+        let of_classes = survey.sums();
+        let mut of_leaves = survey.numbers.clone();
+        for (weight, change, _) in survey.weighted() {
             for (leaf, value) in &change.values {
                 let own = survey.numbers[*leaf].unwrap_or(F::ZERO);
                 of_leaves[*leaf] = of_leaves[*leaf].map(|sum| sum + weight * (*value - own));
@@ -280,28 +282,22 @@ impl<F: Field> Context<'_, F> {
             .collect()
     }
 
-    /// Adds the holders that the survey shows. Unless it `is_hopeful`, the survey ended early.
+    /// Adds the holders that the survey shows.
     fn infer(
         &self,
         survey: &Survey<F>,
-        named: &Holders,
-        is_hopeful: bool,
+        mut holders: Holders,
         effort: &Effort,
     ) -> Result<Holders, Undecided> {
-        let (mut holders, mut unsure) = (named.clone(), Vec::new());
         let (followers, own) = (self.followers(survey), &survey.own.values);
         let is_public = |class: &usize| self.cells.classes[*class].is_public;
+        let mut unsure = Vec::new();
         for (leaf, (classes, is_alone)) in followers.iter().enumerate() {
-            let is_large =
-                survey.numbers[leaf].is_some_and(|it| Wide::signed(it).0.bits() > CHANCE_BITS);
-            let is_telling = *is_alone && (survey.varies[leaf] || is_large);
+            let is_telling = *is_alone && (survey.varies[leaf] || survey.is_large(leaf));
             match classes.first() {
                 _ if holders.is_named[leaf] => {}
                 Some(first) if is_telling => holders.of_leaf[leaf] = Some(*first),
-                Some(_) if survey.is_complete => unsure.push(leaf),
-                // The leaves without any cell say best why the survey ended.
-                Some(_) if !is_hopeful => {}
-                _ => holders.give_up(&survey.input.leaves[leaf].pointer),
+                _ => unsure.push(leaf),
             }
             let repeating = classes
                 .iter()
@@ -311,8 +307,29 @@ impl<F: Field> Context<'_, F> {
                 .public
                 .extend(repeating.filter(|it| is_public(it)).map(|it| (*it, leaf)));
         }
+        self.split_named(survey, &mut holders, effort)?;
+        let splits = self.split_unnamed(survey, &holders, &unsure, effort)?;
+        let split = BTreeSet::from_iter(splits.iter().map(|part| part.leaves[0]));
+        unsure.retain(|leaf| !split.contains(leaf));
+        holders.parts.extend(splits);
+        for part in &mut holders.parts {
+            if part.digits != Digits::No {
+                holders.is_public[part.leaves[0]] =
+                    part.classes[..part.certain].iter().all(is_public);
+            }
+            part.add_dependencies(survey);
+        }
+        for leaf in &unsure {
+            if followers[*leaf].0.is_empty() || !survey.is_exhausted[*leaf] {
+                holders.give_up(&survey.input.leaves[*leaf].pointer);
+            }
+        }
         if !holders.unknown.is_empty() {
-            return Ok(holders);
+            // More witnesses might have shown the cells.
+            return match survey.is_hurried {
+                true => Err(Undecided::Time),
+                false => Ok(holders),
+            };
         }
         let mut solver = self.solver(effort)?;
         // An impossible input has a conflict somewhere. Its other numbers still count.
@@ -346,7 +363,11 @@ impl<F: Field> Context<'_, F> {
                 _ => doubtful.extend(classes.iter().copied()),
             }
         }
-        holders.doubtful.extend(doubtful);
+        let derived = BTreeSet::from_iter(holders.derived());
+        holders.doubtful.extend(doubtful.difference(&derived));
+        for (_, leaf) in &holders.public {
+            holders.is_public[*leaf] = true;
+        }
         let words = self
             .forge
             .params
@@ -362,7 +383,9 @@ impl<F: Field> Context<'_, F> {
                 .any(|it| it.1.values[*class] != own[*class])
             {
                 holders.results.push(*class);
-            } else if solver.value(*class).is_none() || is_target(own[*class]) {
+            } else if !derived.contains(class)
+                && (solver.value(*class).is_none() || is_target(own[*class]))
+            {
                 holders.chosen.push(*class);
             }
         }

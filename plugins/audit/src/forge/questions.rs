@@ -1,11 +1,12 @@
 //! The three questions that the solver is asked.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::changes::Change;
 use super::counterexample::{Counterexample, Kind};
 use super::holders::Holders;
-use super::survey::{Sample, Survey};
+use super::parts::{Digits, HeldInput, Part};
+use super::survey::{Sample, Survey, Trial};
 use super::{Context, Example, Undecided, Witnesses};
 use crate::cells::{CONSTANT, Field, element, public_cells};
 use crate::effort::Effort;
@@ -21,8 +22,6 @@ const CONFLICTS_FOR_AN_EXAMPLE: usize = 1 << 16;
 
 const OPEN: &str = "the solver found no witness, and could not rule one out";
 
-const CHALLENGES: &str = "the solver cannot forge a witness for constraints with a challenge";
-
 /// Classes and the values at which they are held.
 type Held<F> = Vec<(usize, F)>;
 
@@ -37,18 +36,31 @@ impl<F: Field> Context<'_, F> {
         example: &Example,
         survey: &Survey<F>,
         holders: &Holders,
+        plugin: &mut dyn Witnesses,
         effort: &Effort,
         report: &mut Report,
     ) -> Result<(), Undecided> {
         let mut solver = self.solver(effort)?;
         if solver.model.is_partial {
-            return Err(Undecided(CHALLENGES.to_owned()));
+            return Err(Undecided::Challenges);
         }
+        holders.unknown().map_or(Ok(()), Err)?;
         let mut add = |found: Counterexample<'_, F>| {
             let finding = self.finding(example, survey, &found);
             finding.map(|it| report.add_forged(it)).is_some()
         };
         let own = Self::second_result(&mut solver, survey, holders, (None, &survey.own), &mut add);
+        let borders = self
+            .borders(survey, holders, plugin, effort)
+            .and_then(|borders| {
+                Self::refused_inputs(
+                    &mut solver,
+                    survey,
+                    holders,
+                    borders.iter().collect(),
+                    &mut add,
+                )
+            });
         // A flag or a special value matters only on a branch that the example may not take.
         solver.begin_question();
         let others = survey.samples().filter(|_| !matches!(own, Ok(Some(true))));
@@ -64,13 +76,19 @@ impl<F: Field> Context<'_, F> {
                 break;
             }
         }
-        solver.begin_question();
-        let refused = Self::refused_inputs(&mut solver, survey, holders, &mut add);
+        // The verifier can check a public number by itself.
+        let is_private = |trial: &&Trial<F>| {
+            let mut changed = survey.changed(&trial.change);
+            changed.all(|(leaf, _)| holders.has_number(*leaf) && !holders.is_public[*leaf])
+        };
+        let private = survey.trials.iter().filter(is_private).collect();
+        let refused = Self::refused_inputs(&mut solver, survey, holders, private, &mut add);
+        report.notes.extend(untried(survey, holders));
         match own? {
-            Some(_) => refused,
-            None => Err(Undecided(
-                "a second result was neither found nor ruled out".to_owned(),
-            )),
+            Some(_) => borders.and(refused),
+            None => borders.and(refused).and(Err(Undecided::Open(
+                "a second result was neither found nor ruled out",
+            ))),
         }
     }
 
@@ -134,76 +152,88 @@ impl<F: Field> Context<'_, F> {
         solver: &mut Solver<'_, F>,
         survey: &Survey<F>,
         holders: &Holders,
+        trials: Vec<&Trial<F>>,
         add: &mut dyn FnMut(Counterexample<'_, F>) -> bool,
     ) -> Result<(), Undecided> {
-        let public = HashSet::<_>::from_iter(holders.public.iter().map(|it| it.1));
-        let mut reported = HashSet::new();
         // One finding for each field, and a harmless -1 must not hide a number that looks valid.
         let is_large = |change: &Change<F>| {
             survey
                 .changed(change)
                 .any(|it| Wide::of(it.1).to_u64().is_none())
         };
-        let mut trials = Vec::from_iter(&survey.trials);
-        trials.sort_by_key(|it| is_large(&it.change));
+        let mut fields = BTreeMap::<_, Vec<_>>::new();
         for trial in trials {
-            let change = &trial.change;
-            let mut leaves = survey.changed(change).map(|it| it.0);
-            let field = leaves
-                .next()
-                .map(|it| without_numbers(&survey.input.leaves[it].pointer));
-            let field = field.unwrap_or_default();
-            // The verifier can check a public number. Without a witness, the values of derived cells are not known.
-            let is_private =
-                |it: &(usize, F)| holders.of_leaf[it.0].is_some() && !public.contains(&it.0);
-            if !survey.changed(change).all(is_private)
-                || reported.contains(&field)
-                || (trial.sample.is_none() && !holders.derived.is_empty())
-            {
-                continue;
-            }
-            solver.undo(0);
-            if let Some(sample) = &trial.sample
-                && is_satisfied(solver, sample)?
-            {
-                continue;
-            }
-            let honest = &trial.sample.as_ref().unwrap_or(&survey.own).values;
-            let others = [&*holders.doubtful, &holders.chosen].concat();
-            let repeated = holders
-                .public
-                .iter()
-                .map(|it| (it.0, honest[it.0]))
-                .collect();
-            let held = [
-                holders.certain(&survey.numbers_after(change), honest),
-                at(&others, honest),
-                repeated,
-            ];
-            if !solver.hold(&held.concat())? {
-                continue;
-            }
-            let hint = solver.model.with_helpers(honest);
-            if let Completion::Found(values) =
-                solver.any_solution(&hint, CONFLICTS_FOR_A_REFUSED_INPUT)?
-            {
+            let leaf = survey.changed(&trial.change).next();
+            let field = leaf.map(|leaf| without_numbers(&survey.input.leaves[leaf.0].pointer));
+            fields
+                .entry(field.unwrap_or_default())
+                .or_default()
+                .push(trial);
+        }
+        let mut outcome = Ok(());
+        for (field, mut trials) in fields {
+            // A long list must not use up the steps of the other fields.
+            solver.begin_question();
+            trials.sort_by_key(|trial| is_large(&trial.change));
+            for trial in trials {
+                let values = match Self::witness_of(solver, survey, holders, trial) {
+                    Ok(Some(values)) => values,
+                    Ok(None) => continue,
+                    Err(limit) => {
+                        outcome = Err(limit);
+                        break;
+                    }
+                };
                 let kind = Kind::RefusedInput {
                     field: field.clone(),
-                    is_large: is_large(change),
+                    is_large: is_large(&trial.change),
                 };
-                let honest = &survey.own.values;
-                reported.extend(
-                    add(Counterexample {
-                        kind,
-                        change: Some(change),
-                        values,
-                        honest,
-                    })
-                    .then_some(field),
-                );
+                if add(Counterexample {
+                    kind,
+                    change: Some(&trial.change),
+                    values,
+                    honest: &survey.own.values,
+                }) {
+                    break;
+                }
             }
         }
-        Ok(())
+        outcome
+    }
+
+    /// A witness for a changed input, unless the plugin has one.
+    fn witness_of(
+        solver: &mut Solver<'_, F>,
+        survey: &Survey<F>,
+        holders: &Holders,
+        trial: &Trial<F>,
+    ) -> Result<Option<Vec<F>>, Undecided> {
+        solver.undo(0);
+        let numbers = survey.numbers_after(&trial.change);
+        let input = match &trial.sample {
+            Some(sample) if is_satisfied(solver, sample)? => return Ok(None),
+            Some(sample) => holders.certain(&numbers, &sample.values),
+            None => match holders.for_change(survey, &trial.change) {
+                HeldInput { values, unheld } if unheld.is_empty() => values,
+                _ => return Ok(None),
+            },
+        };
+        let honest = &trial.sample.as_ref().unwrap_or(&survey.own).values;
+        let held = [
+            input,
+            at(&holders.doubtful, honest),
+            holders.verifiers(&numbers, honest),
+        ];
+        if !solver.hold(&held.concat())? {
+            return Ok(None);
+        }
+        let hint = solver.model.with_helpers(honest);
+        Ok(
+            match solver.any_solution(&hint, CONFLICTS_FOR_A_REFUSED_INPUT)? {
+                Completion::Found(values) => Some(values),
+                Completion::Refuted | Completion::Open => None,
+            },
+        )
     }
 
     /// Looks for any witness of an example that must be impossible. An example without a witness is refuted:
@@ -221,10 +251,13 @@ impl<F: Field> Context<'_, F> {
         known: &[(Survey<F>, Holders)],
     ) -> Result<Option<Finding>, Undecided> {
         let given = self.given(example)?;
+        let is_open = open_leaves(example)?;
         let witness = plugin
             .witness(&example.input.to_json())
-            .map_err(Undecided)?;
-        let numbers = Vec::from_iter(example.input.leaves.iter().map(|it| it.value()));
+            .map_err(Undecided::Failed)?;
+        let leaves = example.input.leaves.iter().zip(&is_open);
+        let numbers =
+            Vec::from_iter(leaves.map(|(leaf, is_open)| leaf.value().filter(|_| !is_open)));
         let located;
         let (survey, holders, mut held) = if let Some(witness) = &witness {
             located = self.locate(example, witness, plugin, effort)?;
@@ -238,36 +271,25 @@ impl<F: Field> Context<'_, F> {
             );
             (&located.0, &located.1, public)
         } else {
-            let (survey, holders) = like(example, known)?;
-            let repeated = holders
-                .public
-                .iter()
-                .filter_map(|it| Some((it.0, numbers[it.1]?)));
+            let (survey, holders) = like(example, &is_open, known)?;
             (
                 survey,
                 holders,
-                repeated
-                    .chain(at(&holders.chosen, &survey.own.values))
-                    .collect(),
+                holders.verifiers(&numbers, &survey.own.values),
             )
         };
         let honest = &survey.own.values;
         held.retain(|it| it.0 != CONSTANT && given.iter().all(|given| given.0 != it.0));
+        let repeats_open = |class: usize| {
+            holders
+                .public
+                .iter()
+                .any(|public| public.0 == class && is_open[public.1])
+        };
+        held.retain(|public| example.open.is_empty() || !repeats_open(public.0));
         held.extend(given);
-
-        // A number without a holder keeps its old cells, so it must not have changed.
-        let leaves = example
-            .input
-            .leaves
-            .iter()
-            .zip(&survey.input.leaves)
-            .enumerate();
-        let mut changed = leaves.filter(|(_, it)| !it.0.has_text_of(it.1));
-        let unheld =
-            changed.find(|(at, _)| holders.of_leaf[*at].is_none() || numbers[*at].is_none());
-        let mut certain = holders.certain(&numbers, honest);
-        certain.retain(|it| unheld.is_none() || !holders.derived.contains(&it.0));
-        held.extend(certain);
+        let input = holders.for_input(survey, &example.input, &is_open);
+        held.extend(input.values);
 
         let mut solver = self.solver(effort)?;
         // Class 0 stands for a given public input that contradicts a constant.
@@ -291,34 +313,35 @@ impl<F: Field> Context<'_, F> {
         // The plugin's own witness has this input, whichever cells hold it.
         if witness.is_some() && !solver.model.is_partial && is_satisfied(&mut solver, &survey.own)?
         {
-            return forged(hint)
-                .map(Some)
-                .ok_or_else(|| Undecided(OPEN.to_owned()));
+            return forged(hint).map(Some).ok_or(Undecided::Open(OPEN));
         }
-        let mut found = solver.any_solution(&hint, CONFLICTS_FOR_A_REFUSED_INPUT)?;
-        if let Completion::Open = found {
-            found = match solver.rule_out_digits()? {
-                true => solver.any_solution(&hint, CONFLICTS_FOR_AN_EXAMPLE)?,
-                false => Completion::Refuted,
-            };
-        }
-        if let Completion::Refuted = found {
-            return Ok(None);
-        }
-        holders.unknown().map_or(Ok(()), Err)?;
-        if let Some((_, (leaf, _))) = unheld {
-            let pointer = &leaf.pointer;
-            return Err(Undecided(format!(
-                "the plugin refuses the input, and no single cell is known to hold `{pointer}`: name one below \
-                 [inputs] in audit.toml, or keep the input and give false `public` inputs"
-            )));
-        }
-        if solver.model.is_partial {
-            return Err(Undecided(CHALLENGES.to_owned()));
-        }
+        // With one of these, a conflict still refutes the example, but a solution may be one for another input.
+        let obstacle = (solver.model.is_partial.then_some(Undecided::Challenges))
+            .or_else(|| holders.unknown())
+            .or_else(|| unheld(survey, holders, &input.unheld));
         // A conflict with a doubtful cell refutes nothing, but a forgery must keep it.
-        if !holders.doubtful.is_empty() {
-            found = match solver.hold(&at(&holders.doubtful, honest))? {
+        let mut doubtful = at(&holders.doubtful, honest);
+        let is_in_doubt = |leaf: usize| !is_open[leaf] && !holders.has_number(leaf);
+        doubtful.retain(|cell| {
+            (0..numbers.len()).any(|leaf| survey.numbers[leaf] == Some(cell.1) && is_in_doubt(leaf))
+        });
+        let mark = solver.mark();
+        if !example.open.is_empty() && obstacle.is_none() && solver.hold(&doubtful)? {
+            for (good, _) in known {
+                let end = solver.model.with_helpers(&good.own.values);
+                if let Some(finding) = solver.solution_ending_like(&end)?.and_then(forged) {
+                    return Ok(Some(finding));
+                }
+            }
+        }
+        solver.undo(mark);
+        let mut found = match (any_witness(&mut solver, &hint), obstacle) {
+            (Ok(Completion::Refuted), _) => return Ok(None),
+            (_, Some(obstacle)) => return Err(obstacle),
+            (found, None) => found?,
+        };
+        if !doubtful.is_empty() {
+            found = match solver.hold(&doubtful)? {
                 true => solver.any_solution(&hint, CONFLICTS_FOR_AN_EXAMPLE)?,
                 false => Completion::Open,
             };
@@ -327,7 +350,7 @@ impl<F: Field> Context<'_, F> {
             Completion::Found(values) => forged(values),
             Completion::Refuted | Completion::Open => None,
         };
-        finding.map(Some).ok_or_else(|| Undecided(OPEN.to_owned()))
+        finding.map(Some).ok_or(Undecided::Open(OPEN))
     }
 
     /// The public inputs that an example gives. One that repeats its constant is left out.
@@ -338,13 +361,13 @@ impl<F: Field> Context<'_, F> {
             let cells = Vec::from_iter(cells.iter().filter(|it| it.1 == name).map(|it| it.0));
             if cells.len() != values.len() {
                 let (given, wanted) = (values.len(), cells.len());
-                return Err(Undecided(format!(
+                return Err(Undecided::Missing(format!(
                     "`public` gives {given} values for `{name}`, and the circuit has {wanted} under that name"
                 )));
             }
             for (cell, value) in cells.into_iter().zip(values) {
                 let outside = |_| {
-                    Undecided(format!(
+                    Undecided::Missing(format!(
                         "a value for `{name}` is not below the field's modulus"
                     ))
                 };
@@ -358,34 +381,107 @@ impl<F: Field> Context<'_, F> {
     }
 }
 
-/// The good example with the same fields that differs in the fewest.
-fn like<'a, F>(
+/// For each leaf of an impossible example, whether a forger may choose it.
+fn open_leaves(example: &Example) -> Result<Vec<bool>, Undecided> {
+    let leaves = &example.input.leaves;
+    for pointer in &example.open {
+        if !leaves.iter().any(|leaf| leaf.is_in(pointer)) {
+            return Err(Undecided::Missing(format!(
+                "`open` has `{pointer}`, and the input has no such part: give a JSON pointer, and any value there"
+            )));
+        }
+    }
+    let is_open = leaves
+        .iter()
+        .map(|leaf| example.open.iter().any(|pointer| leaf.is_in(pointer)));
+    Ok(is_open.collect())
+}
+
+/// The good example with the same fields whose cells can hold most of an input, and that differs in the fewest.
+fn like<'a, F: Field>(
     example: &Example,
+    is_open: &[bool],
     known: &'a [(Survey<F>, Holders)],
 ) -> Result<(&'a Survey<F>, &'a Holders), Undecided> {
-    let leaves = &example.input.leaves;
-    let alike = known.iter().filter(|it| {
-        it.0.input
-            .leaves
-            .iter()
-            .map(|it| &it.pointer)
-            .eq(leaves.iter().map(|it| &it.pointer))
-    });
-    let nearest = alike.min_by_key(|it| {
-        it.0.input
-            .leaves
-            .iter()
-            .zip(leaves)
-            .filter(|(a, b)| !a.has_text_of(b))
-            .count()
-    });
-    nearest.map(|it| (&it.0, &it.1)).ok_or_else(|| {
-        Undecided(
-            "the plugin refuses the input, so its cells are not known: add an example that proves, with the same \
-             parameters, fields and lengths of lists"
-                .to_owned(),
+    let input = &example.input;
+    let alike = known
+        .iter()
+        .filter(|(survey, _)| survey.input.has_fields_of(input));
+    let nearest = alike.min_by_key(|(survey, holders)| {
+        let leaves = survey.input.leaves.iter().zip(&input.leaves);
+        (
+            holders.unknown().is_some(),
+            holders.for_input(survey, input, is_open).unheld.len(),
+            leaves.filter(|(a, b)| !a.has_text_of(b)).count(),
         )
-    })
+    });
+    let nearest = nearest.map(|(survey, holders)| (survey, holders));
+    nearest.ok_or(Undecided::NoGoodExample)
+}
+
+/// What the author can do about the leaves of an impossible example whose cells have no known values.
+fn unheld<F>(survey: &Survey<F>, holders: &Holders, leaves: &BTreeSet<usize>) -> Option<Undecided> {
+    let parts = fields(survey, leaves.iter().copied())?;
+    let is_ambiguous =
+        |part: &Part| part.digits == Digits::Ambiguous && leaves.contains(&part.leaves[0]);
+    let cure = match holders.parts.iter().any(is_ambiguous) {
+        true => "whose number there shows the order and the width of its digits, as 0 does not",
+        false => "with the same values there, or list that under `open`",
+    };
+    Some(Undecided::Missing(format!(
+        "the plugin refuses the input, so the values of the cells for {parts} are not known: add a good example {cure}"
+    )))
+}
+
+/// A note on the parts of the input for which no refused number can be tried.
+fn untried<F: Field>(survey: &Survey<F>, holders: &Holders) -> Option<String> {
+    let refused = survey.trials.iter().filter(|trial| trial.sample.is_none());
+    let refused = BTreeSet::from_iter(refused.filter_map(|trial| match *trial.change.values {
+        [(leaf, _)] => Some(leaf),
+        _ => None,
+    }));
+    let computed = holders
+        .parts
+        .iter()
+        .filter(|part| !matches!(part.digits, Digits::Known { .. }));
+    let leaves = computed.flat_map(|part| part.leaves.iter().copied());
+    let parts = fields(survey, leaves.filter(|leaf| refused.contains(leaf)))?;
+    Some(format!(
+        "the rule `refused_input` leaves out {parts}, because only the plugin can compute the cells for other values"
+    ))
+}
+
+/// The pointers of some leaves, with `#` for each index.
+fn fields<F>(survey: &Survey<F>, leaves: impl Iterator<Item = usize>) -> Option<String> {
+    let field = |leaf: usize| {
+        let steps = survey.input.leaves[leaf].pointer.split('/');
+        let steps = steps.map(|step| {
+            if step.parse::<usize>().is_ok() {
+                "#"
+            } else {
+                step
+            }
+        });
+        format!("`{}`", Vec::from_iter(steps).join("/"))
+    };
+    let fields = Vec::from_iter(BTreeSet::from_iter(leaves.map(field)));
+    (!fields.is_empty()).then(|| fields.join(", "))
+}
+
+/// Looks near the hint first, and then with all the conflicts that an example gets.
+fn any_witness<F: Field>(
+    solver: &mut Solver<'_, F>,
+    hint: &[F],
+) -> Result<Completion<F>, Undecided> {
+    Ok(
+        match solver.any_solution(hint, CONFLICTS_FOR_A_REFUSED_INPUT)? {
+            Completion::Open if solver.rule_out_digits()? => {
+                solver.any_solution(hint, CONFLICTS_FOR_AN_EXAMPLE)?
+            }
+            Completion::Open => Completion::Refuted,
+            decided => decided,
+        },
+    )
 }
 
 /// Whether the plugin's own witness satisfies the circuit and agrees with what is held.

@@ -6,16 +6,20 @@ use aureole_ir::Witness;
 
 use super::changes::{self, Change};
 use super::{Context, Document, Undecided, Witnesses};
-use crate::cells::Field;
+use crate::cells::{Field, scrambled};
 use crate::effort::Effort;
+use crate::solver::Wide;
 
 /// The most changed inputs for one example: all changes of about 25 numbers.
 const TRIALS_MAX: usize = 512;
 
 /// The most values in all their witnesses, which are kept: 128 MiB.
-const VALUES_MAX: usize = 1 << 22;
+pub(super) const VALUES_MAX: usize = 1 << 22;
 
-/// The changes of one number after which the next number has its turn, in the first round.
+/// A number with more bits is in no cell by chance.
+const CHANCE_BITS: u32 = 32;
+
+/// The changes of a large number after which the next number has its turn, in the first round.
 const FIRST_CHANGES: usize = 3;
 
 /// A witness of the plugin, as the values of the classes.
@@ -38,8 +42,10 @@ pub(super) struct Survey<F> {
     pub(super) trials: Vec<Trial<F>>,
     /// For each leaf, whether the plugin accepted another number there.
     pub(super) varies: Vec<bool>,
-    /// Whether every change was tried.
-    pub(super) is_complete: bool,
+    /// For each leaf, whether every change of its number alone was tried.
+    pub(super) is_exhausted: Vec<bool>,
+    /// Whether the time ended the survey.
+    pub(super) is_hurried: bool,
     tried: HashSet<Vec<(usize, [u8; 32])>>,
 }
 
@@ -57,7 +63,8 @@ impl<F: Field> Survey<F> {
             own: context.sample(witness)?,
             trials: Vec::new(),
             varies: vec![false; input.leaves.len()],
-            is_complete: false,
+            is_exhausted: vec![false; input.leaves.len()],
+            is_hurried: false,
             tried: HashSet::new(),
         })
     }
@@ -69,20 +76,38 @@ impl<F: Field> Survey<F> {
         plugin: &mut dyn Witnesses,
         effort: &Effort,
     ) -> Result<(), Undecided> {
-        let numbers = self.leaves();
+        let mut numbers = self.leaves();
         for change in changes::of_halves(&numbers) {
             self.try_change(change, context, plugin, effort)?;
         }
         // If the plugin refused a half, the other halves do not tell all numbers apart.
         let are_apart = !self.trials.is_empty() && self.trials.iter().all(|it| it.sample.is_some());
-        for number in numbers.into_iter().filter(|_| !are_apart) {
-            for change in changes::of_one(number).take(FIRST_CHANGES) {
+        // A small number that never changes has a holder only after all its changes, so those come first.
+        numbers.sort_by_key(|number| self.is_large(number.0));
+        'numbers: for number in numbers.into_iter().filter(|_| !are_apart) {
+            let is_large = self.is_large(number.0);
+            let most = if is_large { FIRST_CHANGES } else { usize::MAX };
+            for change in changes::of_one(number).take(most) {
+                let before = self.trials.len();
                 if !self.try_change(change, context, plugin, effort)? {
                     return Ok(());
                 }
-                if self.trials.last().is_some_and(|it| it.sample.is_some()) {
-                    break;
+                if self.trials[before..]
+                    .iter()
+                    .any(|trial| trial.sample.is_some())
+                {
+                    continue 'numbers;
                 }
+            }
+            self.is_exhausted[number.0] = !is_large;
+        }
+        let is_long = |leaf: &usize| {
+            self.numbers[*leaf].is_none() && self.input.leaves[*leaf].natural::<F>().is_some()
+        };
+        let long = Vec::from_iter((0..self.numbers.len()).filter(is_long));
+        for change in long.into_iter().flat_map(changes::of_long) {
+            if !self.try_change(change, context, plugin, effort)? {
+                break;
             }
         }
         Ok(())
@@ -100,14 +125,43 @@ impl<F: Field> Survey<F> {
             .iter()
             .zip(numbers.iter().rev())
             .flat_map(|(a, b)| [*a, *b]);
-        let singles = from_ends.take(numbers.len()).flat_map(changes::of_one);
-        for change in singles.chain(changes::of_pairs(&numbers)) {
+        for number in from_ends.take(numbers.len()) {
+            for change in changes::of_one(number) {
+                if !self.try_change(change, context, plugin, effort)? {
+                    return Ok(());
+                }
+            }
+            self.is_exhausted[number.0] = true;
+        }
+        for change in changes::of_pairs(&numbers) {
             if !self.try_change(change, context, plugin, effort)? {
-                return Ok(());
+                break;
             }
         }
-        self.is_complete = true;
         Ok(())
+    }
+
+    pub(super) fn is_large(&self, leaf: usize) -> bool {
+        self.numbers[leaf].is_some_and(|number| Wide::signed(number).0.bits() > CHANCE_BITS)
+    }
+
+    /// The trials that gave a witness, each with a random weight.
+    pub(super) fn weighted(&self) -> impl Iterator<Item = (F, &Change<F>, &Sample<F>)> {
+        let samples = (0..).zip(self.samples());
+        samples.map(|(at, (change, sample))| (scrambled(F::from(at)), change, sample))
+    }
+
+    /// For each class its own value, plus its weighted changes. That sum stands for its values in all witnesses.
+    pub(super) fn sums(&self) -> Vec<F> {
+        let mut sums = self.own.values.clone();
+        for (weight, _, sample) in self.weighted() {
+            for ((value, own), sum) in sample.values.iter().zip(&self.own.values).zip(&mut sums) {
+                if value != own {
+                    *sum += weight * (*value - own);
+                }
+            }
+        }
+        sums
     }
 
     /// The numbers of the input after a change.
@@ -154,13 +208,18 @@ impl<F: Field> Survey<F> {
         if key.is_empty() || self.tried.contains(&key) {
             return Ok(true);
         }
-        let most = TRIALS_MAX.min(VALUES_MAX / self.own.values.len());
-        if self.trials.len() >= most || effort.check(0).is_err() {
+        if self.trials.len() >= TRIALS_MAX
+            || self.samples().count() >= VALUES_MAX / self.own.values.len()
+        {
+            return Ok(false);
+        }
+        if effort.check(0).is_err() {
+            self.is_hurried = true;
             return Ok(false);
         }
         let mut sample = None;
         for input in self.input.spellings(&change.values) {
-            if let Some(witness) = plugin.witness(&input).map_err(Undecided)? {
+            if let Some(witness) = plugin.witness(&input).map_err(Undecided::Failed)? {
                 sample = Some(context.sample(&witness)?);
                 key.iter().for_each(|it| self.varies[it.0] = true);
                 break;
@@ -177,7 +236,7 @@ impl<F: Field> Context<'_, F> {
         let circuit = self.forge.circuit;
         circuit
             .check_witness(witness)
-            .map_err(|it| Undecided(it.to_string()))?;
+            .map_err(|it| Undecided::Failed(it.to_string()))?;
         let (values, copies_hold) =
             self.cells
                 .read(circuit.circuit(), witness, &Effort::unbounded())?;

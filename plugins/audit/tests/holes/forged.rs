@@ -1,6 +1,6 @@
 //! The solver forges a proof where one exists, refutes a false example where none does, and raises no alarm from a guess.
 
-use aureole_audit::{Failure, Report, audit, impossible};
+use aureole_audit::{Accepted, Failure, Report, audit, impossible};
 use aureole_sdk::native;
 use serde_json::json;
 
@@ -66,7 +66,7 @@ fn an_example_may_give_a_false_public_input() {
     );
     let misspelt = verdict(with(Mistake::None), ADULT, r#"{"sum": 48}"#);
     assert!(
-        misspelt.starts_with("undecided: `public` gives 1 values for `sum`"),
+        misspelt.starts_with("undecided: a fact is missing: `public` gives 1 values for `sum`"),
         "{misspelt}"
     );
 }
@@ -112,32 +112,46 @@ fn a_forgery_from_a_private_input_shows_no_value() {
 }
 
 #[test]
-fn an_input_whose_cells_are_not_known_gives_a_note_and_no_alarm_until_the_author_names_them() {
+fn an_input_whose_cells_are_not_known_fails_without_a_forgery_until_the_author_names_them_or_accepts_that()
+ {
     let salted = Params {
         salted: true,
         ..Params::default()
     };
     let named = r#"{"ages": [42], "name": "Ada"}"#;
     for (input, part) in [(ADULT, "`/ages`, `/name`"), (named, "`/name`")] {
-        let report = report(salted, input);
+        let mut report = report(salted, input);
         assert!(
             report.findings.iter().all(|it| it.forgery().is_none()),
             "{report:?}"
         );
+        let first = &report.findings[0];
         assert!(
-            report
-                .notes
-                .iter()
-                .any(|it| it.contains(&format!("the cells that hold {part} are not known"))),
-            "{report:?}"
+            first.title.ends_with(&format!(
+                "did not run: the cells that hold {part} are not known"
+            )),
+            "{first}"
         );
+        let entry = format!(
+            "[[accepted]]\nrule = 'not_searched'\nregion = '{}'\nplaces = 1\nreason = 'reviewed'",
+            part.replace('`', "")
+        );
+        report.findings.truncate(1);
+        assert!(!report.passes());
+        entry
+            .parse::<Accepted>()
+            .unwrap()
+            .apply(&json!(salted), &mut report);
+        assert!(report.passes(), "{report:?}");
     }
     let other_total = r#"{"total": 60}"#;
     assert!(
-        verdict(salted, ADULT, other_total).starts_with("undecided: the cells that hold `/ages`")
+        verdict(salted, ADULT, other_total)
+            .starts_with("undecided: a fact is missing: the cells that hold `/ages`")
     );
     assert!(
-        verdict(salted, named, other_total).starts_with("undecided: the cells that hold `/name`")
+        verdict(salted, named, other_total)
+            .starts_with("undecided: a fact is missing: the cells that hold `/name`")
     );
     assert_eq!(
         verdict(

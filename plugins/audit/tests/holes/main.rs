@@ -9,6 +9,8 @@ mod adult;
 mod chain;
 mod findings;
 mod forged;
+mod holder;
+mod splits;
 
 use aureole_audit::{AuditError, FreedomError, freedom, tampered_cells, tampered_public_inputs};
 use aureole_sdk::{K, PublicInput, ir, record};

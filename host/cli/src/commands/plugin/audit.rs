@@ -48,11 +48,11 @@ pub(super) fn merged(reports: impl IntoIterator<Item = Report>) -> Report {
 }
 
 /// The good and the impossible examples in a crate's folder.
-pub(super) fn examples_in(folder: Option<&Path>) -> anyhow::Result<Vec<Example>> {
-    let mut all = match folder {
-        Some(folder) if !examples::files(folder)?.is_empty() => examples::read(folder)?,
-        _ => Vec::new(),
-    };
+pub(super) fn examples_in(folder: &Path) -> anyhow::Result<Vec<Example>> {
+    if examples::files(folder)?.is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut all = examples::read(folder)?;
     all.retain(|it| !matches!(it.expect, Expectation::Refused { .. }));
     Ok(all)
 }
@@ -171,6 +171,7 @@ impl Auditor<'_> {
             let mut example = aureole_audit::Example::new(it.name.clone(), input);
             example.impossible =
                 (it.expect == Expectation::Impossible).then(|| it.public.0.clone());
+            example.open = it.open.clone();
             example.is_private = it.is_private;
             example
         }));
@@ -182,6 +183,7 @@ impl Auditor<'_> {
             host: self.host,
             schemas: self.schemas,
             recording,
+            refused_at: None,
         };
         let spinner = progress::spinner(self.context.output, "trying to forge a proof");
         let forged =

@@ -10,7 +10,7 @@
 //!
 //! `expect` is `"proves"`, `{"proves": {NAME: ELEMENT or [ELEMENT…]}}` with public inputs,
 //! `{"refused": {"code": CODE, "path": POINTER}}` with an optional path, or `"impossible"`. An impossible example may
-//! give public inputs under `public`.
+//! give public inputs under `public`, and list under `open` the parts of its input that a forger may choose.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -43,6 +43,9 @@ pub(crate) struct Example {
     /// The public inputs of an impossible example, where they are not those of the plugin's witness.
     #[serde(default)]
     pub(crate) public: Elements,
+    /// The JSON pointers of the parts of an impossible input that a forger may choose.
+    #[serde(default)]
+    pub(crate) open: Vec<String>,
     /// Whether the input is not the author's example, and may be a real secret.
     #[serde(skip)]
     pub(crate) is_private: bool,
@@ -94,6 +97,10 @@ pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<Example>> {
                 example.public.0.is_empty() || example.expect == Expectation::Impossible,
                 "{shown}: example {at} has `public`, which only goes with \"expect\": \"impossible\"; write the public \
                  inputs of a proof as {{\"proves\": {{NAME: ELEMENT}}}}"
+            );
+            ensure!(
+                example.open.is_empty() || example.expect == Expectation::Impossible,
+                "{shown}: example {at} has `open`, which only goes with \"expect\": \"impossible\""
             );
             examples.push(example);
         }
@@ -180,6 +187,7 @@ impl Example {
             input,
             expect: Expectation::Proves(Elements::default()),
             public: Elements::default(),
+            open: Vec::new(),
             is_private: false,
         }
     }

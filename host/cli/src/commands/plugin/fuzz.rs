@@ -1,6 +1,6 @@
 //! `aureole plugin fuzz`: looks for missing constraints, and fails on a finding that the author has not accepted.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -25,12 +25,15 @@ use crate::workbench::Purpose;
 /// It reports equal cells that lack a copy constraint, gates that are off, and changes of the
 /// witness that still satisfy the circuit. It also tries to forge a proof: of a second result, of an
 /// input that the plugin refuses, and of each impossible example. It exits with 1 if it finds something that `audit.toml`
-/// does not accept, or if it does not finish. That file lies in the crate's folder, or for a
-/// component's file in the current folder. Many mistakes cannot be found this way.
+/// does not accept, if it does not finish, or if its solver cannot start. That file and the examples lie in
+/// the crate's folder, or for a component's file in --examples. Many mistakes cannot be found this way.
 #[derive(Debug, Args)]
 pub(crate) struct Fuzz {
     #[command(flatten)]
     source: Source,
+    /// Folder of the crate with the examples and `audit.toml`, where PATH is a component's file
+    #[arg(long, value_name = "DIR", default_value = ".")]
+    examples: PathBuf,
     /// JSON file with an input that satisfies the circuit, in place of the plugin's examples; `-`
     /// reads standard input
     #[arg(long, value_name = "FILE")]
@@ -87,7 +90,7 @@ struct DegreesOfFreedom {
 
 /// Fuzzes; something suspicious is an answer with exit code 1.
 pub(super) async fn run(context: &Context, options: &Fuzz) -> anyhow::Result<ExitCode> {
-    let folder = options.source.folder().unwrap_or(Path::new("."));
+    let folder = options.source.folder().unwrap_or(&options.examples);
     let mut file = AuditFile::read(folder)?;
     let (mut recorded, circuits) = open(context, options).await?;
     let (mut reports, mut freedom) = (Vec::new(), None);
@@ -171,7 +174,7 @@ async fn open(
             let params = options.params.as_deref().map(read_json).transpose()?;
             vec![Example::of_file(file, params)?]
         }
-        None => audit::examples_in(options.source.folder())?,
+        None => audit::examples_in(options.source.folder().unwrap_or(&options.examples))?,
     };
     let params = all.first().and_then(|it| it.params.clone());
     let recorded =
@@ -274,6 +277,11 @@ fn group(finding: &Finding) -> Option<Value> {
 
 fn show(answer: &Answer) {
     let (report, counts) = (&answer.report, answer.report.counts);
+    let (not_searched, findings): (Vec<_>, Vec<_>) =
+        (report.findings.iter()).partition(|finding| finding.rule == Finding::NOT_SEARCHED);
+    for finding in &not_searched {
+        print::line(format_args!("{}: {finding}", finding.mark()));
+    }
     print::line(format_args!(
         "{}: {} changes to {} values; {} more are pinned by a public input or a constant, {} cells are padding",
         answer.plugin, counts.changes, counts.values, counts.pinned, counts.padding
@@ -291,13 +299,8 @@ fn show(answer: &Answer) {
     for note in &report.notes {
         print::line(format_args!("note: {}", print::foreign(note)));
     }
-    for finding in &report.findings {
-        let mark = if finding.accepted.is_some() {
-            "accepted"
-        } else {
-            "SUSPICIOUS"
-        };
-        print::line(format_args!("{mark}: {finding}"));
+    for finding in findings {
+        print::line(format_args!("{}: {finding}", finding.mark()));
     }
     for judgement in report.judgements() {
         let (name, detail) = (
@@ -315,9 +318,12 @@ fn show(answer: &Answer) {
         );
     }
     if !report.finished {
+        let unfinished = match counts.unseen {
+            0 => "the search for a forged proof did not end".to_owned(),
+            unseen => format!("{unseen} values were not reached"),
+        };
         print::line(format_args!(
-            "UNFINISHED: {} values were not reached within the time limit: raise --time, or leave it out",
-            counts.unseen
+            "UNFINISHED: {unfinished} within the time limit: raise --time, or leave it out"
         ));
     }
     if let Some(freedom) = &answer.freedom {
@@ -331,8 +337,13 @@ fn show(answer: &Answer) {
         ));
     }
     if !answer.suspicious {
-        print::line(
-            "nothing suspicious around these inputs; this search does not find every missing constraint",
-        );
+        print::line(match not_searched.is_empty() {
+            true => {
+                "nothing suspicious around these inputs; this search does not find every missing constraint"
+            }
+            false => {
+                "the solver did not run, which is accepted; the other rules found nothing suspicious"
+            }
+        });
     }
 }

@@ -117,7 +117,7 @@ async fn search(
     let folder = options.source.folder().unwrap_or(&options.examples);
     let file = AuditFile::read(folder)?;
     let all = [
-        audit::examples_in(Some(folder))?,
+        audit::examples_in(folder)?,
         examples::of_plugin(description),
     ];
     let mut circuits = audit::by_params(all.concat(), description)?;

@@ -44,7 +44,8 @@ use crate::{print, progress};
 /// missing constraints, as `plugin fuzz` does, and warns of what it finds.
 ///
 /// For an impossible example a solver looks for any witness, with the input and the public inputs
-/// held; `public` gives those by name. The example passes only if it is refuted.
+/// held; `public` gives those by name. The example passes only if it is refuted. If `open` lists parts
+/// of the input that a forger may choose, it also passes if the solver finds no such values.
 ///
 /// A ported crate is also built natively, and its own key and verifier must accept each proof. That
 /// runs the crate's code outside the sandbox. A public input must not depend on predictable randomness.

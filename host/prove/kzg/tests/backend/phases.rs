@@ -227,7 +227,12 @@ fn a_third_phase_is_refused_by_name() {
 fn the_audit_trusts_a_comparison_under_a_challenge_and_reports_its_dropped_copies() {
     type Plugin = Over<Shuffle, bn254::Fr>;
     const INPUT: &str = r#"{"hidden": [19, 200, 77, 31], "shown": [31, 77, 19, 200]}"#;
-    aureole_audit::audit::<Plugin>("{}", INPUT).unwrap();
+    let Err(aureole_audit::Failure::Findings(report)) = aureole_audit::audit::<Plugin>("{}", INPUT)
+    else {
+        unreachable!("the solver cannot run, which is no pass");
+    };
+    let found = Vec::from_iter(report.findings.iter().map(|finding| finding.key()));
+    assert_eq!(found, [("not_searched", "challenges", "")]);
 
     let (circuit, regions) = (
         native::check::<Plugin>("{}").unwrap(),

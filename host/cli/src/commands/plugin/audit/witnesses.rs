@@ -14,10 +14,12 @@ pub(super) struct Sandboxed<'a> {
     pub(super) host: &'a Host,
     pub(super) schemas: &'a Schemas,
     pub(super) recording: &'a Recording,
+    pub(super) refused_at: Option<String>,
 }
 
 impl Witnesses for Sandboxed<'_> {
     fn witness(&mut self, input: &str) -> Result<Option<Witness>, String> {
+        self.refused_at = None;
         let input = aureole_client::json::read(input.as_bytes()).ok();
         let Some(input) = input.and_then(|it| self.schemas.check_input(&it).ok()) else {
             return Ok(None);
@@ -26,9 +28,16 @@ impl Witnesses for Sandboxed<'_> {
             Ok(witness) => Witness::decode(witness.expose())
                 .map(Some)
                 .map_err(|it| it.to_string()),
-            Err(problem) if REFUSALS.contains(&&*problem.code) => Ok(None),
+            Err(problem) if REFUSALS.contains(&&*problem.code) => {
+                self.refused_at = problem.path;
+                Ok(None)
+            }
             Err(problem) => Err(format!("{}: {}", problem.code, problem.detail)),
         }
+    }
+
+    fn refused_at(&self) -> Option<&str> {
+        self.refused_at.as_deref()
     }
 
     fn cell_names(&mut self, cells: &[(u32, u32)]) -> Vec<String> {

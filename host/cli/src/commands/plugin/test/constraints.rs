@@ -1,7 +1,7 @@
 //! A short search for missing constraints in each example that gave a proof, which only warns, and the verdicts on the
 //! impossible examples.
 
-use aureole_audit::{Report, Verdict};
+use aureole_audit::{Finding, Report, Verdict};
 
 use super::{Bench, Outcome};
 use crate::commands::Context;
@@ -56,7 +56,7 @@ pub(super) async fn search(
             (outcome.verdict, outcome.came_out) =
                 (Some(judgement.verdict), print::foreign(&judgement.detail));
             match judgement.verdict {
-                Verdict::Refuted => (outcome.ok, outcome.expected) = (true, None),
+                verdict if verdict.passes() => (outcome.ok, outcome.expected) = (true, None),
                 Verdict::Forged => outcome.cells = forged.next().map(ToString::to_string),
                 _ => {}
             }
@@ -80,6 +80,9 @@ pub(super) fn summary(report: &Report) -> &'static str {
     match report.open().next() {
         _ if report.open().any(|it| it.rule == "impossible") => {
             ", and a proof can be forged: --forge DIR writes it"
+        }
+        Some(first) if first.rule == Finding::NOT_SEARCHED => {
+            ", but the search for a forged proof did not run: see the warning's cure"
         }
         Some(_) => {
             ", but the circuit may lack a constraint: mend it, or accept the warning with `aureole plugin fuzz`"
