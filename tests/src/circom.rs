@@ -6,6 +6,9 @@ use std::process::Command;
 
 use anyhow::ensure;
 use aureole_servers::{Need, npm_folder};
+use halo2_axiom::halo2curves::bn256::Bn256;
+use halo2_axiom::poly::{commitment::Params as _, kzg::commitment::ParamsKZG};
+use sha2::{Digest as _, Sha256};
 
 const CORPUS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/circom");
 
@@ -116,6 +119,24 @@ pub fn write_witness(r1cs: &Path, input: &Path, out: &Path) -> anyhow::Result<()
     let module = witness_module(r1cs);
     let script = module.with_file_name("generate_witness.js");
     succeed(node()?.arg(script).arg(module).arg(input).arg(out)).map(drop)
+}
+
+/// Makes the parameters `own.params` for 2^k rows, and imports them into the folder's `params`. `params.json` chooses
+/// them for a circuit.
+///
+/// # Errors
+/// If the disk or the import fails.
+pub fn own_ceremony(folder: &Path, k: u32) -> anyhow::Result<()> {
+    let mut setup = Vec::new();
+    ParamsKZG::<Bn256>::setup(k, rand_core::OsRng).write(&mut setup)?;
+    // The file ends with the secret's point in G2.
+    let fingerprint = hex::encode(Sha256::digest(&setup[setup.len() - 128..]));
+    fs::write(folder.join("own.params"), setup)?;
+    let choice = format!(r#"{{"$ceremony": "{fingerprint}"}}"#);
+    fs::write(folder.join("params.json"), choice)?;
+    let import = ["params", "import", "own.params", "--trust", &fingerprint];
+    crate::cli::aureole_with(&folder.join("params"), None, folder, import)?.text()?;
+    Ok(())
 }
 
 /// Node.js in the folder of the packages.

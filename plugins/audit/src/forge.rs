@@ -8,15 +8,18 @@
 
 mod borders;
 mod changes;
+mod collisions;
 mod counterexample;
 mod document;
 mod holders;
 mod natural;
 mod parts;
 mod questions;
+mod special;
 mod splits;
 mod survey;
 mod undecided;
+mod unused;
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -28,6 +31,7 @@ use aureole_ir::{Annotations, CheckedCircuit, FieldElement, Witness};
 pub use self::counterexample::Forgery;
 pub use self::document::Document;
 use self::holders::{Holders, Names};
+use self::questions::at;
 use self::survey::Survey;
 use self::undecided::Undecided;
 use crate::cells::{Cells, Field, public_cells};
@@ -192,16 +196,17 @@ impl<'a> Forge<'a> {
         check: &dyn Fn(&Witness) -> bool,
         report: &mut Report,
     ) {
-        let context = Context::<F>::new(self, check);
-        let context = || context.as_ref().map_err(Undecided::clone);
+        let mut context = Context::<F>::new(self, check);
         let effort = || self.time.map_or_else(Effort::unbounded, Effort::within);
         // An impossible input that the plugin refuses has no witness. It takes the cells of a good one.
         let mut known = Vec::new();
         let mut lacking = Undecided::NoGoodExample;
         for example in self.examples.iter().filter(|it| it.impossible.is_none()) {
             let effort = effort();
-            let searched =
-                context().and_then(|it| it.search(example, plugin, &effort, &mut known, report));
+            let searched = match &mut context {
+                Ok(context) => context.search(example, plugin, &effort, &mut known, report),
+                Err(reason) => Err(reason.clone()),
+            };
             if let Err(reason) = searched.map_err(|reason| reason.with_clock(&effort)) {
                 reason.report(&example.name, self.params, report);
                 if let Undecided::Time | Undecided::TooLarge(_) = reason {
@@ -211,7 +216,10 @@ impl<'a> Forge<'a> {
         }
         for example in self.examples.iter().filter(|it| it.impossible.is_some()) {
             let effort = effort();
-            let judged = context().and_then(|it| it.judge(example, plugin, &effort, &known));
+            let judged = match &context {
+                Ok(context) => context.judge(example, plugin, &effort, &known),
+                Err(reason) => Err(reason.clone()),
+            };
             let (verdict, detail) = match judged.map_err(|reason| reason.with_clock(&effort)) {
                 Ok(None) => (
                     Verdict::Refuted,
@@ -307,6 +315,30 @@ impl<'a, F: Field> Context<'a, F> {
         Solver::new(model, effort).map_err(|halt| too_large(halt.into()))
     }
 
+    /// Gives the model the lemmas that the solver needs to get from an input to its results.
+    fn add_lemmas(
+        &mut self,
+        survey: &Survey<F>,
+        holders: &Holders,
+        effort: &Effort,
+    ) -> Result<(), Undecided> {
+        let mut solver = self.solver(effort)?;
+        let witness = solver.model.with_helpers(&survey.own.values);
+        let mut lemmas = Vec::new();
+        let input = [
+            holders.certain(&survey.numbers, &witness),
+            at(&holders.doubtful, &witness),
+        ];
+        if solver.hold(&input.concat())? {
+            // The lemmas that were found before the limit of steps hold too.
+            let _ = solver.lemmas(&witness, &mut lemmas);
+        }
+        if let Some(model) = self.model.get_mut() {
+            lemmas.into_iter().for_each(|lemma| model.add_lemma(lemma));
+        }
+        Ok(())
+    }
+
     /// Whether a witness passes both checks of the constraints.
     fn accepts(&self, witness: &Witness) -> bool {
         let equations = self
@@ -318,7 +350,7 @@ impl<'a, F: Field> Context<'a, F> {
 
     /// Asks both questions about an example that has a proof.
     fn search(
-        &self,
+        &mut self,
         example: &Example,
         plugin: &mut dyn Witnesses,
         effort: &Effort,
@@ -338,7 +370,14 @@ impl<'a, F: Field> Context<'a, F> {
             other => other,
         })?;
         report.finished &= !survey.is_hurried;
-        let asked = self.ask(example, &survey, &holders, plugin, effort, report);
+        if known.is_empty() && holders.unknown().is_none() {
+            self.add_lemmas(&survey, &holders, effort)?;
+        }
+        let mut asked = self.ask(example, &survey, &holders, plugin, effort, report);
+        if let Ok(()) | Err(Undecided::Open(_) | Undecided::Steps) = asked {
+            let further = self.ask_further(example, &mut survey, &holders, plugin, effort, report);
+            asked = further.and(asked);
+        }
         survey.trials = Vec::new();
         known.push((survey, holders));
         asked

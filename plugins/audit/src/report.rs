@@ -41,7 +41,7 @@ pub struct Report {
 #[non_exhaustive]
 pub struct Finding {
     /// `gate_off`, `apart`, `untied`, `small`, `unbound`, `free`, `together`, `unread`, `second_result`, `refused_input`,
-    /// `impossible`, `more_free_cells`, `not_searched`, or a lint's code.
+    /// `negative_input`, `collision`, `unused_check`, `impossible`, `more_free_cells`, `not_searched`, or a lint's code.
     pub rule: &'static str,
     /// The region's name without its namespaces, and with `#` for each number. For a lint, the item that it is about.
     /// For `refused_input`, the field of the input. For `not_searched`, the cause.

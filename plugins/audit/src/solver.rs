@@ -7,18 +7,23 @@
 mod backward;
 mod choices;
 mod equations;
+mod lemmas;
 mod lookups;
 mod model;
 mod polynomial;
+mod schedule;
 mod sums;
+mod sweep;
+mod univariate;
 mod wide;
 
 use std::collections::{HashMap, VecDeque};
 use std::rc::Rc;
 
-pub(crate) use self::choices::Completion;
+pub(crate) use self::choices::{Completion, OtherSolution};
 use self::model::Constraint;
 pub(crate) use self::model::Model;
+pub(crate) use self::schedule::Schedule;
 pub(crate) use self::wide::Wide;
 use crate::cells::Field;
 use crate::effort::Effort;
@@ -126,6 +131,12 @@ impl<'a, F: Field> Solver<'a, F> {
     pub(crate) fn value(&self, variable: usize) -> Option<F> {
         let domain = &self.domains[variable];
         (domain.width == Some(Wide::ZERO)).then_some(domain.low)
+    }
+
+    /// The first and the last value of a variable, if it has a range.
+    pub(crate) fn ends(&self, variable: usize) -> Option<[F; 2]> {
+        let Domain { low, width, .. } = self.domains[variable];
+        Some([low, low + width?.element::<F>()])
     }
 
     /// The present state, for [`Self::undo`].

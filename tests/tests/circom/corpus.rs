@@ -2,11 +2,8 @@
 
 use std::fs;
 
-use aureole_tests::circom::Compiler;
-use aureole_tests::{Application, cli, verify_on_chain};
-use halo2_axiom::halo2curves::bn256::Bn256;
-use halo2_axiom::poly::{commitment::Params as _, kzg::commitment::ParamsKZG};
-use sha2::{Digest as _, Sha256};
+use aureole_tests::circom::{self, Compiler};
+use aureole_tests::{Application, verify_on_chain};
 
 use crate::user::User;
 
@@ -22,7 +19,7 @@ const CIRCUIT_DIGESTS: [(&str, &str); 7] = [
     ),
     (
         "semaphore",
-        "0b686c0c6bc3acd8cc301f9a3df0f2594b96da2e0bf46b4b06edb142ae54a943",
+        "9df4db9323d40b3903d72f9237044f1aaa9aa863d24765e9327c106200b52ab7",
     ),
     (
         "eddsa",
@@ -34,11 +31,11 @@ const CIRCUIT_DIGESTS: [(&str, &str); 7] = [
     ),
     (
         "rsa",
-        "e77986ffd0dfab7ec974f00673d582334a7e6bbf0952beada7ffe7a0acd9f86c",
+        "a1080225930b1fe79faef81bb125fadc8e32b736ba3669500f0d2de4f6b477a1",
     ),
     (
         "email",
-        "6186e94a39cdeab728fdd2ce8b4c44e6e98d86963a869a8b99fc4bae61c0cccf",
+        "c65c4c001eb8069cb2c6492b75eb4e290fce8a852f056b3dc83ff19ce965ff3b",
     ),
 ];
 
@@ -108,15 +105,18 @@ fn semaphore_proves_in_chromium_under_the_key_of_the_program() -> anyhow::Result
     for file in ["semaphore.wasm", "semaphore.json"] {
         fs::copy(user.path().join(file), app.path().join(file))?;
     }
-    let mut setup = Vec::new();
-    ParamsKZG::<Bn256>::setup(12, rand_core::OsRng).write(&mut setup)?;
-    let fingerprint = hex::encode(Sha256::digest(&setup[setup.len() - 128..]));
-    fs::write(app.path().join("own.params"), setup)?;
-    fs::write(
-        app.path().join("params.json"),
-        format!(r#"{{"$ceremony": "{fingerprint}"}}"#),
-    )?;
-    let import = ["params", "import", "own.params", "--trust", &fingerprint];
-    cli::aureole_with(&app.path().join("params"), None, app.path(), import)?.text()?;
+    circom::own_ceremony(app.path(), 12)?;
     app.run(None, &["circom.mjs"])
+}
+
+#[test]
+fn the_search_forges_no_proof_of_a_sound_published_circuit() -> anyhow::Result<()> {
+    for name in ["semaphore", "eddsa", "sha256", "rsa"] {
+        let user = User::alone()?;
+        user.build(name, Compiler::USUAL)?;
+        let output = user.run(&format!("plugin fuzz {name}.wasm --input {name}.json"))?;
+        assert!(output.stdout.contains("changes to"), "{output:?}");
+        assert!(!output.stdout.contains("= forged:"), "{output:?}");
+    }
+    Ok(())
 }

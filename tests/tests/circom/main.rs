@@ -3,5 +3,6 @@
 mod corpus;
 mod inputs;
 mod refusals;
+mod search;
 mod user;
 mod way;

@@ -13,6 +13,8 @@ const REGIONS_MAX: usize = 20_000;
 /// The name of each wire without `main.`, such as `tree.hash[3].out`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Names {
+    /// The templates by their numbers.
+    pub templates: BTreeMap<u32, String>,
     entries: Vec<Entry>,
     /// The ends of all names, one after another.
     endings: String,
@@ -25,20 +27,22 @@ pub struct Names {
 struct Entry {
     shared: u16,
     ending: u16,
+    template: u32,
 }
 
 impl Names {
     /// The longest name that can be added.
     pub const LENGTH_MAX: usize = u16::MAX as usize;
 
-    /// Adds the name of the next wire, beginning with wire 1. It must be ASCII.
-    pub fn push(&mut self, name: &str) {
+    /// Adds the name of the next wire, beginning with wire 1, and the number of its template. The name must be ASCII.
+    pub fn push(&mut self, name: &str, template: u32) {
         let pairs = name.bytes().zip(self.last_name.bytes());
         let shared = pairs.take_while(|(new, old)| new == old).count();
         let ending = &name[shared..];
         self.entries.push(Entry {
             shared: shared as u16,
             ending: ending.len() as u16,
+            template,
         });
         self.endings.push_str(ending);
         name.clone_into(&mut self.last_name);
@@ -78,7 +82,7 @@ impl Names {
             .collect()
     }
 
-    /// A region for each run of rows that belongs to one component.
+    /// A region for each run of rows that belongs to one component, with a name such as `main.tree.hash[3] (Poseidon)`.
     ///
     /// An R1CS does not say which component wrote a constraint. circom numbers a component's signals after those of its
     /// parent, so the component of a row's highest wire is nearly always the right one.
@@ -86,20 +90,31 @@ impl Names {
     pub fn regions(&self, layout: &Layout) -> Vec<Region> {
         let mut components = vec!["main".to_owned()];
         let mut component_of_wire = vec![0];
-        self.for_each(|_, name| {
+        let mut templates = BTreeMap::new();
+        self.for_each(|wire, name| {
             let component = match name.rsplit_once('.') {
                 Some((path, _)) => format!("main.{path}"),
                 None => "main".to_owned(),
             };
-            if components.last() != Some(&component) {
+            if components.last() != Some(&component) || wire == 1 {
+                let template = self.entries[wire as usize - 1].template;
+                templates.insert(component.clone(), self.templates.get(&template));
                 components.push(component);
             }
             component_of_wire.push(components.len() - 1);
         });
         let wires = layout.wires();
         let component_of_row = |row: &[Wire]| {
-            let highest = row.iter().filter(|&&wire| wire < layout.circom_wires).max();
-            &*components[component_of_wire[highest.map_or(0, |&wire| wire as usize)]]
+            let highest = |cells: &[Wire]| {
+                let signals = cells
+                    .iter()
+                    .copied()
+                    .filter(|wire| (1..layout.circom_wires).contains(wire));
+                signals.max()
+            };
+            // The last cell may only check the bit of another component.
+            let highest = highest(&row[..row.len() - 1]).or_else(|| highest(row));
+            &*components[component_of_wire[highest.map_or(0, |wire| wire as usize)]]
         };
         let mut rows = Vec::from_iter(wires.chunks(layout.width).map(component_of_row));
         let depth = |path: &str| path.matches('.').count();
@@ -119,7 +134,10 @@ impl Names {
             let first_row = next_row;
             next_row += run.len() as u32;
             Region {
-                name: run[0].to_owned(),
+                name: match templates.get(run[0]) {
+                    Some(Some(template)) => format!("{} ({template})", run[0]),
+                    _ => run[0].to_owned(),
+                },
                 columns: columns.clone(),
                 first_row,
                 rows: run.len() as u32,

@@ -79,9 +79,10 @@ pub enum Error {
 pub fn translate(sources: Sources<'_>, progress: &dyn Fn(&str)) -> Result<Translated, Error> {
     let r1cs = sources.r1cs;
     progress("reading the signals");
-    let signals = Signals::read(sources.sym, r1cs).map_err(Error::Sym)?;
+    let mut signals = Signals::read(sources.sym, r1cs).map_err(Error::Sym)?;
     let circom = WitnessModule::read(sources.witness_module, r1cs, &signals.inputs);
     let circom = circom.map_err(Error::Module)?;
+    signals.names.templates = circom.template_names();
 
     progress("simplifying the constraints");
     let system = passes::simplify(r1cs);
@@ -96,7 +97,7 @@ pub fn translate(sources: Sources<'_>, progress: &dyn Fn(&str)) -> Result<Transl
             "A circuit from circom with {} constraints, in translation {TRANSLATION}.",
             r1cs.constraint_count
         ),
-        input_schema: schema::of_inputs(&signals.inputs),
+        input_schema: schema::of_inputs(&signals.inputs, r1cs),
         public_signals: signals.public,
         inputs: Packed::new(&signals.inputs),
         layout,

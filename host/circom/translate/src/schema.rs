@@ -3,6 +3,7 @@
 //! Each signal has its declared shape, from which the console makes a form. circom also takes the same values in any
 //! other nesting, which no schema can count. So a second alternative lets those pass, and the adapter judges them.
 
+use aureole_circom_check::R1cs;
 use aureole_circom_tables::Input;
 use aureole_ir::ELEMENT_PATTERN;
 use serde_json::{Map, Value, json};
@@ -10,7 +11,9 @@ use serde_json::{Map, Value, json};
 /// A node takes no longer schema.
 const BYTES_MAX: usize = 64 << 10;
 
-pub(crate) fn of_inputs(inputs: &[Input]) -> String {
+pub(crate) fn of_inputs(inputs: &[Input], r1cs: &R1cs) -> String {
+    // `x-direct` tells the search for missing constraints that an input without a cell is in no constraint.
+    let is_direct = !may_have_substituted_inputs(r1cs);
     let mut properties = Map::new();
     let mut required = Vec::new();
     for (input, fields) in members(inputs, "") {
@@ -36,6 +39,7 @@ pub(crate) fn of_inputs(inputs: &[Input]) -> String {
         "type": "object",
         "properties": properties,
         "required": required,
+        "x-direct": is_direct,
         "$defs": {
             "number": {"type": "string", "pattern": ELEMENT_PATTERN},
             "values": other_form(&["string", "integer", "boolean", "array"]),
@@ -44,10 +48,20 @@ pub(crate) fn of_inputs(inputs: &[Input]) -> String {
     });
     let schema = schema.to_string();
     if schema.len() > BYTES_MAX {
-        return json!({"type": "object", "description": "The circuit's input signals."})
+        return json!({"type": "object", "description": "The circuit's input signals.", "x-direct": is_direct})
             .to_string();
     }
     schema
+}
+
+/// `--O2` solves each linear constraint for a private signal, which may be an input. The other levels drop an input
+/// only if it is in no constraint, or equals another signal.
+fn may_have_substituted_inputs(r1cs: &R1cs) -> bool {
+    let mut linear = r1cs
+        .constraints()
+        .filter(|[a, ..]| a.terms().next().is_none());
+    let has_private = linear.any(|[.., c]| c.terms().any(|(wire, _)| wire > r1cs.public_signals()));
+    r1cs.constraint_count > 0 && !has_private
 }
 
 /// The inputs whose names are the prefix and one more word, each with the inputs inside it.

@@ -44,6 +44,8 @@ pub(crate) struct Signals {
 struct Line<'a> {
     label: u64,
     wire: Option<usize>,
+    /// The number of its template with its parameters.
+    template: u32,
     /// Without `main.`.
     name: &'a str,
 }
@@ -78,7 +80,7 @@ impl Signals {
                 return Err(SymError::OtherCompilation(number));
             }
             if line.wire.is_some() {
-                names.push(line.name);
+                names.push(line.name, line.template);
                 next_wire += 1;
             }
             if number <= last_public {
@@ -113,8 +115,14 @@ impl<'a> Line<'a> {
             "-1" => None,
             wire => Some(wire.parse().ok()?),
         };
-        let name = fields.nth(1)?.strip_prefix("main.")?;
-        (name.is_ascii() && !name.is_empty()).then_some(Self { label, wire, name })
+        let template = fields.next()?.parse().ok()?;
+        let name = fields.next()?.strip_prefix("main.")?;
+        (name.is_ascii() && !name.is_empty()).then_some(Self {
+            label,
+            wire,
+            template,
+            name,
+        })
     }
 }
 

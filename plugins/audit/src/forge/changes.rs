@@ -14,7 +14,8 @@ const SINGLY_MAX: usize = 16;
 pub(super) struct Change<F> {
     /// In the order of the leaves. If a leaf's integer is too large for the field, the value is added to it.
     pub(super) values: Vec<(usize, F)>,
-    /// What happened, without a value of the input. `{0}` and `{1}` stand for the changed leaves.
+    /// What happened, without a value of the input. `{0}` and `{1}` stand for the changed leaves, and
+    /// `{values}` for their new numbers where those may be shown.
     pub(super) words: &'static str,
 }
 

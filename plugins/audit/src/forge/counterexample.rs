@@ -28,12 +28,21 @@ pub struct Forgery {
 }
 
 pub(super) enum Kind {
-    SecondResult,
+    SecondResult {
+        /// The variable whose other value began the forgery.
+        changed: usize,
+    },
     RefusedInput {
         /// The pointer of the first changed number, with `#` for each index.
         field: String,
         /// Whether a changed number is negative or exceeds 64 bits.
         is_large: bool,
+    },
+    NegativeInput {
+        field: String,
+    },
+    Collision {
+        field: String,
     },
     Impossible,
 }
@@ -83,15 +92,25 @@ impl<F: Field> Context<'_, F> {
             return None;
         }
         let search = self.forge.around(&witness);
-        let differing = Vec::from_iter(
+        let mut differing = Vec::from_iter(
             (1..classes.len())
                 .filter(|it| found.values[*it] != found.honest[*it])
                 .take(CELLS_SHOWN),
         );
+        // A circuit from circom has its results in the first rows, and those do not show where the mistake is.
+        if let Kind::SecondResult { changed } = found.kind
+            && changed < classes.len()
+            && survey.input.is_direct
+        {
+            differing.retain(|class| *class != changed);
+            differing.insert(0, changed);
+            differing.truncate(CELLS_SHOWN);
+        }
         let describe =
             |it: &usize| search.describe_value(&self.cells, classes[*it].cell, found.values[*it]);
         let cells = Vec::from_iter(differing.iter().map(describe));
         let first = cells.first().map(FoundCell::to_string).unwrap_or_default();
+        let are_shown = self.forge.reveal || !example.is_private;
         let input = found.change.map_or_else(
             || "the example's input".to_owned(),
             |change| {
@@ -105,12 +124,21 @@ impl<F: Field> Context<'_, F> {
                     .fold(change.words.to_owned(), |words, (pointer, place)| {
                         words.replace(place, &format!("`{pointer}`"))
                     });
-                format!("an input with {words}")
+                let numbers = change
+                    .values
+                    .iter()
+                    .take(2)
+                    .map(|(_, value)| number(*value));
+                let values = match are_shown {
+                    true => format!(" ({})", Vec::from_iter(numbers).join(" and ")),
+                    false => String::new(),
+                };
+                format!("an input with {}", words.replace("{values}", &values))
             },
         );
-        let public = self.public_values(found, self.forge.reveal || !example.is_private);
+        let public = self.public_values(found, are_shown);
         let mut finding = match &found.kind {
-            Kind::SecondResult => Finding {
+            Kind::SecondResult { .. } => Finding {
                 rule: "second_result",
                 region: search.gadget(differing.first().and_then(|it| classes[*it].region)),
                 title: format!("{first} can take another value, which gives a second result"),
@@ -125,6 +153,22 @@ impl<F: Field> Context<'_, F> {
                 title: format!("the plugin refuses {input}, but the circuit accepts it"),
                 why: "a prover can skip the plugin's checks, its types and its way to compute the witness".to_owned(),
                 cure: "if a proof must rule this input out, add a constraint that does; otherwise accept the finding",
+                ..Finding::default()
+            },
+            Kind::NegativeInput { field } => Finding {
+                rule: "negative_input",
+                region: field.clone(),
+                title: format!("the circuit limits `{field}` from above, but accepts -1"),
+                why: "-1 is the largest number of the field, so it passes a comparison that it should fail".to_owned(),
+                cure: "check the range of each number before it is compared; if it may be negative, accept the finding",
+                ..Finding::default()
+            },
+            Kind::Collision { field } => Finding {
+                rule: "collision",
+                region: field.clone(),
+                title: format!("{input} gives the same hashes and public inputs"),
+                why: "one number makes up for a change of the other before they are hashed, so the hash binds neither".to_owned(),
+                cure: "check the range of each packed number, and that each side or flag is a bit",
                 ..Finding::default()
             },
             Kind::Impossible => Finding {
@@ -171,7 +215,7 @@ impl<F: Field> Context<'_, F> {
             let [forged, honest] = [found.values[*class], found.honest[*class]].map(number);
             match found.kind {
                 _ if !are_shown => format!("another {name}"),
-                Kind::SecondResult => format!("{name} = {forged} in place of {honest}"),
+                Kind::SecondResult { .. } => format!("{name} = {forged} in place of {honest}"),
                 _ => format!("{name} = {forged}"),
             }
         });

@@ -22,6 +22,8 @@ pub struct Document {
     end: String,
     /// Inputs with one more entry in a list, or with a field that this one leaves out. Each has that part's pointer.
     pub(super) extensions: Vec<(String, String)>,
+    /// The schema says that each number is in a cell as it is, or else that no constraint depends on it.
+    pub(super) is_direct: bool,
 }
 
 /// A value without parts.
@@ -203,6 +205,7 @@ mod json {
                     })
             });
             document.extensions = longer.chain(fuller).take(EXTENSIONS_MAX).collect();
+            document.is_direct = schema["x-direct"] == true;
             document
         }
 

@@ -64,7 +64,7 @@ impl Holders {
         (!parts.is_empty()).then_some(Undecided::UnknownCells(parts))
     }
 
-    fn derived(&self) -> impl Iterator<Item = usize> {
+    pub(super) fn derived(&self) -> impl Iterator<Item = usize> {
         self.parts
             .iter()
             .flat_map(|part| part.classes.iter().copied())
@@ -297,6 +297,8 @@ impl<F: Field> Context<'_, F> {
             match classes.first() {
                 _ if holders.is_named[leaf] => {}
                 Some(first) if is_telling => holders.of_leaf[leaf] = Some(*first),
+                // Such an input has a cell unless no constraint reads it.
+                None if survey.input.is_direct && survey.numbers[leaf].is_some() => {}
                 _ => unsure.push(leaf),
             }
             let repeating = classes
@@ -308,7 +310,10 @@ impl<F: Field> Context<'_, F> {
                 .extend(repeating.filter(|it| is_public(it)).map(|it| (*it, leaf)));
         }
         self.split_named(survey, &mut holders, effort)?;
-        let splits = self.split_unnamed(survey, &holders, &unsure, effort)?;
+        let splits = match survey.input.is_direct {
+            true => Vec::new(),
+            false => self.split_unnamed(survey, &holders, &unsure, effort)?,
+        };
         let split = BTreeSet::from_iter(splits.iter().map(|part| part.leaves[0]));
         unsure.retain(|leaf| !split.contains(leaf));
         holders.parts.extend(splits);
@@ -320,7 +325,8 @@ impl<F: Field> Context<'_, F> {
             part.add_dependencies(survey);
         }
         for leaf in &unsure {
-            if followers[*leaf].0.is_empty() || !survey.is_exhausted[*leaf] {
+            let is_surveyed = survey.is_exhausted[*leaf] || survey.input.is_direct;
+            if followers[*leaf].0.is_empty() || !is_surveyed {
                 holders.give_up(&survey.input.leaves[*leaf].pointer);
             }
         }

@@ -11,7 +11,7 @@ use super::{Context, Example, Undecided, Witnesses};
 use crate::cells::{CONSTANT, Field, element, public_cells};
 use crate::effort::Effort;
 use crate::report::without_numbers;
-use crate::solver::{Completion, Solver, Wide};
+use crate::solver::{Completion, OtherSolution, Solver, Wide};
 use crate::{Finding, Report};
 
 /// The conflicts after which a refused input is given up. An example has hundreds of those.
@@ -25,8 +25,20 @@ const OPEN: &str = "the solver found no witness, and could not rule one out";
 /// Classes and the values at which they are held.
 type Held<F> = Vec<(usize, F)>;
 
-fn at<F: Field>(classes: &[usize], values: &[F]) -> Held<F> {
+pub(super) fn at<F: Field>(classes: &[usize], values: &[F]) -> Held<F> {
     classes.iter().map(|it| (*it, values[*it])).collect()
+}
+
+/// The trials that change only private numbers. The verifier can check a public number by itself.
+pub(super) fn private_trials<'a, F: Field>(
+    survey: &'a Survey<F>,
+    holders: &Holders,
+) -> Vec<&'a Trial<F>> {
+    let is_private = |trial: &&Trial<F>| {
+        let mut changed = survey.changed(&trial.change);
+        changed.all(|(leaf, _)| holders.has_number(*leaf) && !holders.is_public[*leaf])
+    };
+    survey.trials.iter().filter(is_private).collect()
 }
 
 impl<F: Field> Context<'_, F> {
@@ -76,12 +88,7 @@ impl<F: Field> Context<'_, F> {
                 break;
             }
         }
-        // The verifier can check a public number by itself.
-        let is_private = |trial: &&Trial<F>| {
-            let mut changed = survey.changed(&trial.change);
-            changed.all(|(leaf, _)| holders.has_number(*leaf) && !holders.is_public[*leaf])
-        };
-        let private = survey.trials.iter().filter(is_private).collect();
+        let private = private_trials(survey, holders);
         let refused = Self::refused_inputs(&mut solver, survey, holders, private, &mut add);
         report.notes.extend(untried(survey, holders));
         match own? {
@@ -99,7 +106,7 @@ impl<F: Field> Context<'_, F> {
     /// a - b + less * 256 = gap
     /// gap has no range check, so less can be 0 or 1
     /// ```
-    fn second_result(
+    pub(super) fn second_result(
         solver: &mut Solver<'_, F>,
         survey: &Survey<F>,
         holders: &Holders,
@@ -125,8 +132,8 @@ impl<F: Field> Context<'_, F> {
         }
         Ok(
             match solver.other_solution(&holders.results, &solver.model.with_helpers(honest))? {
-                Completion::Found(values) => {
-                    let kind = Kind::SecondResult;
+                OtherSolution::Found { changed, values } => {
+                    let kind = Kind::SecondResult { changed };
                     add(Counterexample {
                         kind,
                         change,
@@ -135,8 +142,8 @@ impl<F: Field> Context<'_, F> {
                     })
                     .then_some(true)
                 }
-                Completion::Refuted => Some(false),
-                Completion::Open => None,
+                OtherSolution::Refuted => Some(false),
+                OtherSolution::Open => None,
             },
         )
     }
@@ -148,7 +155,7 @@ impl<F: Field> Context<'_, F> {
     /// balance - amount = rest, and only rest has a range check
     /// so amount = -1 raises the balance
     /// ```
-    fn refused_inputs(
+    pub(super) fn refused_inputs(
         solver: &mut Solver<'_, F>,
         survey: &Survey<F>,
         holders: &Holders,
@@ -166,12 +173,12 @@ impl<F: Field> Context<'_, F> {
             let leaf = survey.changed(&trial.change).next();
             let field = leaf.map(|leaf| without_numbers(&survey.input.leaves[leaf.0].pointer));
             fields
-                .entry(field.unwrap_or_default())
+                .entry((field.unwrap_or_default(), trial.sample.is_some()))
                 .or_default()
                 .push(trial);
         }
         let mut outcome = Ok(());
-        for (field, mut trials) in fields {
+        for ((field, has_witness), mut trials) in fields {
             // A long list must not use up the steps of the other fields.
             solver.begin_question();
             trials.sort_by_key(|trial| is_large(&trial.change));
@@ -179,6 +186,8 @@ impl<F: Field> Context<'_, F> {
                 let values = match Self::witness_of(solver, survey, holders, trial) {
                     Ok(Some(values)) => values,
                     Ok(None) => continue,
+                    // A plugin's witness seldom fails the constraints, so a part of a long list is enough for that.
+                    Err(_) if has_witness => break,
                     Err(limit) => {
                         outcome = Err(limit);
                         break;
@@ -485,7 +494,7 @@ fn any_witness<F: Field>(
 }
 
 /// Whether the plugin's own witness satisfies the circuit and agrees with what is held.
-fn is_satisfied<F: Field>(
+pub(super) fn is_satisfied<F: Field>(
     solver: &mut Solver<'_, F>,
     sample: &Sample<F>,
 ) -> Result<bool, Undecided> {

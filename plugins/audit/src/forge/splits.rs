@@ -335,11 +335,13 @@ impl<F: Field> Context<'_, F> {
                 );
                 continue;
             };
-            // Another cell with the whole number is the likelier holder.
+            // Another cell with the whole number is the likelier holder, unless that is the 0 or 1 of many cells.
             let whole = survey.numbers[*leaf].filter(|_| !survey.varies[*leaf]);
             let mut rivals = whole.into_iter().flat_map(|number| pool.with_sum(number));
-            let is_sure = rivals.all(|class| part.classes.contains(&class))
-                && (!is_unchanged_flag(&leaf) || finder.has_width(part.classes[0], 1)?);
+            let is_sure = match is_unchanged_flag(&leaf) {
+                true => finder.has_width(part.classes[0], 1)?,
+                false => rivals.all(|class| part.classes.contains(&class)),
+            };
             if is_sure {
                 finder.take(&part);
                 parts.push(part);

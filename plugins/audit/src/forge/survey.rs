@@ -164,6 +164,22 @@ impl<F: Field> Survey<F> {
         sums
     }
 
+    /// Forgets all trials, and tries these changes.
+    pub(super) fn try_only(
+        &mut self,
+        changes: Vec<Change<F>>,
+        context: &Context<'_, F>,
+        plugin: &mut dyn Witnesses,
+        effort: &Effort,
+    ) -> Result<(), Undecided> {
+        self.trials.clear();
+        self.tried.clear();
+        for change in changes {
+            self.try_change(change, context, plugin, effort)?;
+        }
+        Ok(())
+    }
+
     /// The numbers of the input after a change.
     pub(super) fn numbers_after(&self, change: &Change<F>) -> Vec<Option<F>> {
         let mut numbers = self.numbers.clone();

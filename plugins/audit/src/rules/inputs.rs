@@ -73,6 +73,11 @@ impl<F: Field> Rules<'_, F> {
                 && (facts.is_input || (is_private && take(facts.size)))
             {
                 facts.is_input = true;
+            }
+        }
+        // To hold the last operand makes the one before it move with the result, so the latest comes first.
+        for (class, facts) in self.facts.iter().enumerate().skip(1).rev() {
+            if facts.is_input && facts.size.is_small() && !self.echelon.is_free(class) {
                 self.echelon.insert(&[(class, F::ONE)], self.effort)?;
             }
         }

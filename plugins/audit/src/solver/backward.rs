@@ -9,7 +9,6 @@
 //! ```
 
 use super::model::Constraint;
-use super::polynomial::{Monomial, Polynomial};
 use super::{Completion, Halt, Solver};
 use crate::cells::Field;
 
@@ -45,39 +44,17 @@ impl<F: Field> Solver<'_, F> {
         let mut readers = Vec::from_iter(open.flat_map(|variable| &model.readers[variable]));
         readers.sort_unstable();
         readers.dedup();
-        // Each row has a pivot with the coefficient 1, which no other row has.
-        let mut rows = Vec::<(Monomial, Polynomial<F>)>::new();
+        let mut equations = Vec::new();
         for reader in readers.into_iter().take(EQUATIONS_MAX) {
-            let Constraint::Zero(polynomial) = &model.constraints[*reader as usize] else {
-                continue;
-            };
-            let row = self.reduced(polynomial)?;
-            let row = rows
-                .iter()
-                .fold(row, |row, (pivot, other)| without(&row, *pivot, other));
-            self.spend(rows.len() * row.0.len())?;
-            let terms = row.split().1.iter();
-            let Some(&(pivot, factor)) = terms.max_by_key(|term| (term.0.degree(), term.0)) else {
-                continue;
-            };
-            let row = row.scaled(self.inverse(factor)?);
-            for (_, other) in &mut rows {
-                *other = without(other, pivot, &row);
+            if let Constraint::Zero(polynomial) = &model.constraints[*reader as usize] {
+                equations.push(self.reduced(polynomial)?);
             }
-            rows.push((pivot, row));
         }
+        let rows = self.echelon(equations)?;
         let forced = rows.iter().filter_map(|(pivot, row)| match row.split() {
             (constant, [_]) if pivot.degree() == 1 => Some((pivot.first(), -constant)),
             _ => None,
         });
         Ok(forced.collect())
-    }
-}
-
-/// Removes from a row the pivot of another row.
-fn without<F: Field>(row: &Polynomial<F>, pivot: Monomial, other: &Polynomial<F>) -> Polynomial<F> {
-    match row.0.iter().find(|term| term.0 == pivot) {
-        Some(term) => row.plus(&other.scaled(-term.1)),
-        None => row.clone(),
     }
 }

@@ -1,5 +1,7 @@
 //! Chooses values for the variables that the constraints leave open. It stays close to a *hint*, an honest witness.
 
+use std::collections::{BTreeSet, VecDeque};
+
 use super::model::Constraint;
 use super::{Halt, LISTED_MAX, Solver};
 use crate::cells::Field;
@@ -22,6 +24,38 @@ pub(crate) enum Completion<F> {
     /// The values that the solver tried failed, but others may satisfy the constraints.
     Open,
 }
+
+/// The result of a search for a second result.
+pub(crate) enum OtherSolution<F> {
+    /// The variable that the solver changed, and the values of all.
+    Found {
+        changed: usize,
+        values: Vec<F>,
+    },
+    Refuted,
+    Open,
+}
+
+/// The variables that are changed in the search for a second result.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Round {
+    /// The first result, if it has a range. A hash has none, and cannot be chosen.
+    Limb,
+    /// The bits that decide their neighbours, as the top bit does in a sum that can wrap around the modulus.
+    DecisiveBits,
+    Bits,
+    Digits,
+    All,
+}
+
+/// The cheap rounds come first. Flags are the usual mistake, and each value that is ruled out may decide others.
+const ROUNDS: [Round; 5] = [
+    Round::Limb,
+    Round::DecisiveBits,
+    Round::Bits,
+    Round::Digits,
+    Round::All,
+];
 
 enum Choice<'a, F> {
     Value(usize, F),
@@ -87,29 +121,51 @@ impl<'a, F: Field> Solver<'a, F> {
         &mut self,
         results: &[usize],
         hint: &[F],
-    ) -> Result<Completion<F>, Halt> {
-        let open = self.connected_to(results)?;
-        // Flags are the usual mistake, and each value that is ruled out may decide others.
-        for most in [2, FEW_VALUES, usize::MAX] {
+    ) -> Result<OtherSolution<F>, Halt> {
+        let mut open = self.connected_to(results)?;
+        // The results follow from the mistake, so they come last.
+        let is_result = self.with_twins(results);
+        open.sort_by_key(|variable| is_result.contains(variable));
+        for round in ROUNDS {
             for &variable in &open {
-                let few = self.values(variable, most.min(FEW_VALUES));
                 if self.are_known(results) {
-                    return Ok(Completion::Refuted);
+                    return Ok(OtherSolution::Refuted);
                 }
-                if self.value(variable).is_some() || (few.is_none() && most <= FEW_VALUES) {
+                if !self.has_turn(variable, round, results) {
                     continue;
                 }
-                let (mark, mut is_forced) = (self.mark(), few.is_some());
-                for value in self.other_values(variable, hint[variable], FEW_VALUES)?.0 {
+                let mark = self.mark();
+                let (values, mut is_forced) =
+                    self.other_values(variable, hint[variable], FEW_VALUES)?;
+                for value in values {
                     if !self.hold(&[(variable, value)])? {
                         continue;
                     }
                     is_forced = false;
-                    let completion = self.complete(&open, hint, CONFLICTS_FOR_A_CHANGE)?;
+                    let completion = match round {
+                        Round::DecisiveBits if !self.has_known_neighbours(variable) => {
+                            Completion::Open
+                        }
+                        // The hint of a later value is stale, so the flags near the change are chosen first.
+                        Round::DecisiveBits => {
+                            let mut order = self.near_changes(mark)?;
+                            order.retain(|near| !is_result.contains(near));
+                            order.sort_by_key(|near| self.values(*near, FEW_VALUES).is_none());
+                            order.extend(&open);
+                            self.complete(&order, hint, CONFLICTS_FOR_A_CHANGE)?
+                        }
+                        _ => self.complete(&open, hint, CONFLICTS_FOR_A_CHANGE)?,
+                    };
                     self.undo(mark);
-                    if matches!(&completion, Completion::Found(other) if results.iter().any(|it| other[*it] != hint[*it]))
+                    if let Completion::Found(values) = completion
+                        && results
+                            .iter()
+                            .any(|result| values[*result] != hint[*result])
                     {
-                        return Ok(completion);
+                        return Ok(OtherSolution::Found {
+                            changed: variable,
+                            values,
+                        });
                     }
                 }
                 if is_forced {
@@ -118,21 +174,111 @@ impl<'a, F: Field> Solver<'a, F> {
             }
         }
         Ok(if self.are_known(results) {
-            Completion::Refuted
+            OtherSolution::Refuted
         } else {
-            Completion::Open
+            OtherSolution::Open
         })
+    }
+
+    /// These variables, and those that an equation of two terms ties to them in place of a copy.
+    fn with_twins(&self, variables: &[usize]) -> BTreeSet<usize> {
+        let model = self.model;
+        let mut all = BTreeSet::from_iter(variables.iter().copied());
+        for reader in variables
+            .iter()
+            .flat_map(|variable| &model.readers[*variable])
+        {
+            if let Constraint::Zero(tie) = &model.constraints[*reader as usize]
+                && tie.0.len() == 2
+                && tie.degree() == 1
+            {
+                all.extend(tie.variables());
+            }
+        }
+        all
+    }
+
+    /// Whether a variable is open, and is changed in this round.
+    fn has_turn(&self, variable: usize, round: Round, results: &[usize]) -> bool {
+        let has_at_most = |most| self.values(variable, most).is_some();
+        self.value(variable).is_none()
+            && match round {
+                Round::Limb => results.first() == Some(&variable) && self.ends(variable).is_some(),
+                Round::DecisiveBits | Round::Bits => has_at_most(2),
+                Round::Digits => has_at_most(FEW_VALUES),
+                Round::All => true,
+            }
+    }
+
+    fn has_known_neighbours(&self, variable: usize) -> bool {
+        let mut readers = self.model.readers[variable].iter();
+        readers.all(|reader| self.are_known(&self.model.variables(*reader as usize)))
+    }
+
+    /// Looks for a solution that has one change and is otherwise near the hint. Variables of a high degree are the
+    /// first to keep their values, so that the inputs make up for the change.
+    pub(crate) fn make_up_for(
+        &mut self,
+        change: (usize, F),
+        degrees: &[u64],
+        hint: &[F],
+    ) -> Result<Option<Vec<F>>, Halt> {
+        let mut open = self.connected_to(&[change.0])?;
+        if !self.hold(&[change])? {
+            return Ok(None);
+        }
+        open.sort_by_key(|variable| std::cmp::Reverse(degrees[*variable]));
+        for &variable in &open {
+            self.hold(&[(variable, hint[variable])])?;
+        }
+        for &variable in &open {
+            if self.value(variable).is_some() {
+                continue;
+            }
+            let mut is_held = false;
+            for value in self.solve_for(variable, hint)? {
+                is_held = is_held || self.hold(&[(variable, value)])?;
+            }
+            if !is_held {
+                break;
+            }
+        }
+        Ok(match self.complete(&open, hint, CONFLICTS_FOR_A_CHANGE)? {
+            Completion::Found(values) => Some(values),
+            Completion::Refuted | Completion::Open => None,
+        })
+    }
+
+    /// The open variables that the changes since a mark can reach, the nearest first.
+    fn near_changes(&mut self, mark: usize) -> Result<Vec<usize>, Halt> {
+        let model = self.model;
+        let changed = self.trail[mark..].iter().map(|change| change.0);
+        let readers = changed.flat_map(|variable| &model.readers[variable]);
+        let readers = BTreeSet::from_iter(readers.map(|reader| *reader as usize));
+        self.by_distance(
+            readers
+                .into_iter()
+                .flat_map(|reader| model.variables(reader))
+                .collect(),
+        )
     }
 
     /// The open variables that share constraints with these, directly or through others, in their order.
     fn connected_to(&mut self, variables: &[usize]) -> Result<Vec<usize>, Halt> {
+        let mut reached = self.by_distance(variables.iter().copied().collect())?;
+        reached.sort_unstable();
+        Ok(reached)
+    }
+
+    /// The same variables, the nearest first.
+    fn by_distance(&mut self, mut pending: VecDeque<usize>) -> Result<Vec<usize>, Halt> {
         let model = self.model;
         let (mut is_reached, mut is_seen) = (
             vec![false; self.domains.len()],
             vec![false; model.constraints.len()],
         );
-        let (mut pending, mut reached) = (variables.to_vec(), Vec::new());
-        while let Some(variable) = pending.pop() {
+        let mut reached = Vec::new();
+        while let Some(variable) = pending.pop_front() {
             if self.value(variable).is_some() || std::mem::replace(&mut is_reached[variable], true)
             {
                 continue;
@@ -157,7 +303,6 @@ impl<'a, F: Field> Solver<'a, F> {
                 }
             }
         }
-        reached.sort_unstable();
         Ok(reached)
     }
 
@@ -170,11 +315,8 @@ impl<'a, F: Field> Solver<'a, F> {
     ) -> Result<(Vec<F>, bool), Halt> {
         let all = self.values(variable, most);
         let is_complete = all.is_some();
-        let domain = &self.domains[variable];
         // The ends of a range are the solutions of a sum that wraps around the modulus.
-        let ends = domain
-            .width
-            .map(|width| [domain.low, domain.low + width.element::<F>()]);
+        let ends = self.ends(variable);
         let usual = [hint + F::ONE, hint - F::ONE, F::ZERO, F::ONE, -hint].into_iter();
         let mut values = Vec::new();
         for value in all.unwrap_or_else(|| usual.chain(ends.into_iter().flatten()).collect()) {

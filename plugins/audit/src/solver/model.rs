@@ -109,6 +109,15 @@ impl<F: Field> Model<F> {
         Ok(model)
     }
 
+    /// Adds an equation that follows from the constraints.
+    pub(crate) fn add_lemma(&mut self, lemma: Polynomial<F>) {
+        let index = self.constraints.len();
+        self.add_zero(lemma);
+        for variable in self.variables(index) {
+            self.readers[variable].push(index as u32);
+        }
+    }
+
     /// The variables of a constraint, each once.
     pub(crate) fn variables(&self, constraint: usize) -> Vec<usize> {
         let mut variables = match &self.constraints[constraint] {

@@ -92,6 +92,15 @@ impl<F: Field> Polynomial<F> {
         Self::new([&*self.0, &*other.0].concat())
     }
 
+    /// Removes a monomial with a multiple of a row in which it has the coefficient 1. Returns the terms that this took.
+    pub(crate) fn cancel(&mut self, monomial: Monomial, row: &Self) -> usize {
+        let Ok(position) = self.0.binary_search_by_key(&monomial, |term| term.0) else {
+            return 0;
+        };
+        *self = self.plus(&row.scaled(-self.0[position].1));
+        row.0.len()
+    }
+
     pub(crate) fn scaled(&self, by: F) -> Self {
         Self::new(self.0.iter().map(|it| (it.0, it.1 * by)).collect())
     }

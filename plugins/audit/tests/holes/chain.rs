@@ -187,6 +187,9 @@ impl Plugin for Chain {
     }
 
     fn assign(params: &Params, words: Self::Input) -> Result<(Self, Vec<Fp>), Problem> {
+        if words.len() != params.steps {
+            return Err(Problem::new("", "must have one word for each step"));
+        }
         let chain = Self(
             params.clone(),
             words.into_iter().map(Element::get).collect(),

@@ -222,8 +222,10 @@ fn an_entry_that_accepts_more_than_is_found_gets_a_warning() {
 fn a_free_cell_that_no_rule_suspects_fails_only_beyond_the_saved_number() {
     let file = |count| format!("[free-cells.'{{\"b\": 2, \"a\": 1}}']\n'step #' = {count}");
     let params = params(Mistake::Hint, &[2]);
-    assert!(open("", &params).is_empty() && open(&file(6), &params).is_empty());
-    assert_eq!(open(&file(5), &params), ["more_free_cells"]);
+    // No cell holds that step's word, so the solver cannot start.
+    assert_eq!(open("", &params), ["not_searched"]);
+    assert_eq!(open(&file(6), &params), ["not_searched"]);
+    assert_eq!(open(&file(5), &params), ["not_searched", "more_free_cells"]);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Reads circom's witness module, and compares it with the R1CS and the signals.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use aureole_circom_check::R1cs;
 use aureole_circom_tables::{Input, Memory};
@@ -121,6 +121,16 @@ impl<'a> WitnessModule<'a> {
             }
         }
         Ok(false)
+    }
+
+    /// The templates by the numbers that the `.sym` file has. The function `IsZero_7_run` runs the one with the number 7.
+    pub(crate) fn template_names(&self) -> BTreeMap<u32, String> {
+        let template = |body: &Body<'_>| {
+            let instance = self.module.name(body.function).strip_suffix("_run")?;
+            let (name, number) = instance.rsplit_once('_')?;
+            Some((number.parse().ok()?, name.to_owned()))
+        };
+        self.module.bodies.iter().filter_map(template).collect()
     }
 
     /// The dividers in the words of circom's own errors, where a name ends in the number of an instance.

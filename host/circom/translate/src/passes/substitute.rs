@@ -65,6 +65,10 @@ fn eliminate(system: &mut System, pivot: Id, wire: Wire) -> Option<Vec<Id>> {
     }
     let mut users = system.users(wire);
     users.retain(|id| *id != pivot);
+    // A product that nothing reads may be a forgotten check, which the search for missing constraints must see.
+    if users.is_empty() && !system.get(pivot).products().is_empty() {
+        return None;
+    }
     if users.iter().any(|&id| system.get(id).len() > TERMS_MAX) {
         return None;
     }

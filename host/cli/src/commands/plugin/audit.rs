@@ -78,6 +78,20 @@ pub(super) fn by_params(
     Ok(circuits.into_values().collect())
 }
 
+/// Replaces the cures that speak of halo2's gates and copies.
+fn cure_in_circom(report: &mut Report) {
+    for finding in &mut report.findings {
+        finding.cure = match finding.rule {
+            "second_result" | "apart" | "untied" | "small" | "free" | "unread" | "gate_off" => {
+                "write `<==` in place of `<--`, or add a `===` or a range check that leaves the signal only one value"
+            }
+            "unbound" => "compute an output with `<==`, and use each public input in a constraint",
+            "impossible" => "add a `===` or a range check that rules the example out",
+            _ => finding.cure,
+        };
+    }
+}
+
 // === impl Auditor ===
 
 impl Auditor<'_> {
@@ -114,6 +128,10 @@ impl Auditor<'_> {
                     .await
                     .unwrap_or_default(),
             );
+        }
+        let gates = &recording.circuit.circuit().constraint_system.gates;
+        if gates.iter().any(|gate| gate.name == "circom") {
+            cure_in_circom(&mut report);
         }
         Ok(report)
     }

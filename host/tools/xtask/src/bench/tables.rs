@@ -55,7 +55,15 @@ pub(super) enum Table {
     /// A first and a warm task of a large circuit, compared with upstream halo2
     Task,
     /// How many imitations of published bugs `aureole plugin fuzz` finds, and the time of a verdict
-    Bugs,
+    Bugs {
+        /// A checkout of zksecurity/zkbugs, with which `zkbugs` runs too
+        checkout: Option<PathBuf>,
+    },
+    /// How many real bugs in circuits from circom `aureole plugin fuzz` finds
+    Zkbugs {
+        /// A checkout of zksecurity/zkbugs
+        checkout: PathBuf,
+    },
     /// `bugs`, and then how many dropped constraints the rules report, their false alarms, and their time
     Mutants {
         /// Chooses the constraints
@@ -88,8 +96,8 @@ pub(super) enum Table {
 }
 
 impl Table {
-    /// `midnight` comes before `browser`, which uses its keys. `release` and `circom` are left out, because each
-    /// needs another program.
+    /// `midnight` comes before `browser`, which uses its keys. `release`, `circom` and `zkbugs` are left out,
+    /// because each needs another program or a data set.
     pub(super) fn all() -> [Self; 13] {
         let midnight = Self::Midnight {
             rounds: MIDNIGHT_ROUNDS,
@@ -109,7 +117,7 @@ impl Table {
             },
             Self::Sandbox,
             Self::Task,
-            Self::Bugs,
+            Self::Bugs { checkout: None },
             Self::Mutants { seed: 1 },
             large,
         ]
@@ -118,8 +126,13 @@ impl Table {
     /// Builds and measures. `setup` is the ceremony's file for `member-evm`.
     pub(super) fn run(&self, workspace: &Path, setup: Option<&Path>) -> anyhow::Result<()> {
         let stamp = Stamp::now(workspace);
-        if let Self::Mutants { .. } = self {
-            Self::Bugs.run(workspace, setup)?;
+        let earlier = match self {
+            Self::Mutants { .. } => Some(Self::Bugs { checkout: None }),
+            Self::Bugs { checkout } => checkout.clone().map(|checkout| Self::Zkbugs { checkout }),
+            _ => None,
+        };
+        if let Some(earlier) = earlier {
+            earlier.run(workspace, setup)?;
         }
         let (table, line) = super::printed(&mut self.program(workspace, setup)?)?;
         if let Self::Midnight { circuits: only, .. }
@@ -148,7 +161,8 @@ impl Table {
             Self::Verify { .. } => ("verify", "docs/verifying-on-a-node.md", targets::VERIFY),
             Self::Sandbox => ("sandbox", provers::PAGE, targets::SANDBOX),
             Self::Task => ("task", provers::PAGE, targets::TASK),
-            Self::Bugs => ("bugs", "docs/audit.md", targets::BUGS),
+            Self::Bugs { .. } => ("bugs", "docs/audit.md", targets::BUGS),
+            Self::Zkbugs { .. } => ("zkbugs", "docs/audit.md", targets::ZKBUGS),
             Self::Mutants { .. } => ("mutants", "docs/audit.md", targets::MUTANTS),
             Self::Release { .. } => ("release", page::TARGETS, targets::RELEASE),
             Self::Circom { .. } => ("circom", "docs/circom.md", targets::CIRCOM),
@@ -193,7 +207,18 @@ impl Table {
             Self::Browser => browser::program(workspace, setup)?,
             Self::OrdinaryPage => browser::ordinary_page(workspace, setup)?,
             Self::Sandbox | Self::Task => large(&[self.place().0.to_owned()])?,
-            Self::Bugs => {
+            Self::Zkbugs { checkout } => {
+                let programs = ["--bin=aureole", "--bin=zkbugs", crate::test::PROGRAMS];
+                shell::run(
+                    shell::cargo(workspace)
+                        .args(["build", "--workspace"])
+                        .args(programs),
+                )?;
+                let mut bench = command("target/debug/zkbugs", &[], &[]);
+                bench.arg(std::path::absolute(checkout)?);
+                bench
+            }
+            Self::Bugs { .. } => {
                 shell::run(shell::cargo(workspace).args([
                     "build",
                     "--workspace",
@@ -247,9 +272,12 @@ mod tests {
             rounds: 1,
             circuits: Vec::new(),
         };
+        let zkbugs = Table::Zkbugs {
+            checkout: PathBuf::new(),
+        };
         let tables = Table::all()
             .into_iter()
-            .chain([Table::Release { rounds: 1 }, circom]);
+            .chain([Table::Release { rounds: 1 }, circom, zkbugs]);
         for (name, path, promises) in tables.map(|table| table.place()) {
             let written = page::with_block(&read(path)?, name, "");
             assert!(written.is_some(), "{name} in {path}");

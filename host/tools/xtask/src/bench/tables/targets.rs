@@ -291,6 +291,23 @@ pub(super) const TASK: &[Promise] = &[promise(
     Target::AtMost(0.5),
 )];
 
+pub(super) const ZKBUGS: &[Promise] = &[
+    promise(
+        "zkbugs",
+        "/found",
+        "real bugs found, of 35",
+        Way::Alone,
+        Target::AtLeast(18.0),
+    ),
+    promise(
+        "zkbugs",
+        "/forged",
+        "the share of those with a forged proof",
+        Way::Alone,
+        Target::AtLeast(0.8),
+    ),
+];
+
 pub(super) const BUGS: &[Promise] = &[
     promise(
         "bugs",
