@@ -14,7 +14,7 @@
 //! sectors.rs   records in sectors
 //! entry.rs     an entry as bytes, on disk and between members
 //! ```
-//! `docs/decisions/0009` explains why the log is a file of our own.
+//! `host/decisions/0009` explains why the log is a file of our own.
 
 mod change;
 mod entry;

@@ -1,4 +1,4 @@
-// `cargo xtask bench browser`, as `docs/bench-methods.md` describes it. With a job as its argument, it is one run.
+// `cargo xtask bench browser`, as `tests/bench/README.md` describes it. With a job as its argument, it is one run.
 
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";

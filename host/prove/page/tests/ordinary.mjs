@@ -1,4 +1,4 @@
-// `cargo xtask bench ordinary-page`, as `docs/bench-methods.md` describes it.
+// `cargo xtask bench ordinary-page`, as `tests/bench/README.md` describes it.
 
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, writeFileSync } from "node:fs";

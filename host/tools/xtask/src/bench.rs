@@ -2,7 +2,7 @@
 //!
 //! The benches are the programs in `tests/bench` and `tests/library`, built in release mode. Each prints its
 //! results for people, then one JSON object as its last line. Without a name, all benches run one
-//! after the other, and their figures are written to the manual.
+//! after the other, and their figures are written to the pages in `tests/bench`.
 //! `prove` is a workspace of its own, because it builds the peers.
 
 mod browser;
@@ -26,7 +26,7 @@ use crate::{shell, test};
 /// Which benches to run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// The bench to run [default: all, written to the pages in `docs/`]
+    /// The bench to run [default: all, written to the pages in `tests/bench/`]
     #[command(subcommand)]
     verb: Option<Verb>,
     /// Run fewer rounds of the platform's benches, for at most five minutes after building, and write no page
@@ -41,7 +41,7 @@ pub(crate) struct Options {
 enum Verb {
     /// Renew the tables and targets of the benches that have results in `target/bench`, and keep the others
     Page,
-    /// Time and memory of one proof, compared with Zakura and upstream halo2; writes `docs/benchmarks.md`
+    /// Time and memory of one proof, compared with Zakura and upstream halo2; writes `tests/bench/prover.md`
     Prove {
         /// Measure only these circuits, and write no page
         cases: Vec<String>,
@@ -221,7 +221,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
 }
 
 /// The benches of the platform's page. `neighbour`, `fleet` and `soak` are tests of load, whose
-/// figures are in `docs/bench-methods.md` and `docs/operating/size.md`.
+/// figures are in `tests/bench/README.md` and `docs/operating/size.md`.
 fn all(quick: bool) -> Vec<Bench> {
     let of = |full, few| if quick { few } else { full };
     let mut benches = vec![

@@ -1,4 +1,4 @@
-//! Circuits from circom through a node, beside rapidsnark and snarkjs. `docs/bench-methods.md` has the method.
+//! Circuits from circom through a node, beside rapidsnark and snarkjs. `tests/bench/README.md` has the method.
 
 mod groth16_key;
 mod watch;
@@ -143,7 +143,7 @@ fn measure(name: &'static str, rounds: u32, rapidsnark: &Path) -> anyhow::Result
         let each = further / f64::from(proofs);
         ensure!(
             each > one_proof.seconds / 4.0,
-            "this rapidsnark does not repeat its proof: see docs/bench-methods.md"
+            "this rapidsnark does not repeat its proof: see tests/bench/README.md"
         );
         turns.push((
             each,

@@ -1,6 +1,6 @@
 //! `verify REQUESTS`: what callers' proofs cost a cluster whose gateways verify, and how long the callers wait.
 //!
-//! It prints the manual's table. `docs/bench-methods.md` has the method.
+//! It prints the manual's table. `tests/bench/README.md` has the method.
 
 mod callers;
 pub(crate) mod upstream;

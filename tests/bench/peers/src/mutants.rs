@@ -1,5 +1,5 @@
 //! `peers mutants SEED`: how many dropped constraints the search of `aureole plugin fuzz` reports, how many alarms it
-//! raises on unchanged circuits, and how long it takes. `docs/bench-methods.md` has the method.
+//! raises on unchanged circuits, and how long it takes. `tests/bench/README.md` has the method.
 
 mod drop;
 mod subjects;

@@ -2,7 +2,7 @@
 //!
 //! No copy removes a blob while the prefix has a claim that its ledger lacks. A recent snapshot
 //! knows the original's claim and replaces it. The original then writes a new one within seconds,
-//! and a collection waits for that. See `docs/decisions/0021-claims.md`.
+//! and a collection waits for that. See `host/decisions/0021-claims.md`.
 
 use std::error::Error;
 

@@ -1,7 +1,7 @@
 //! Keeps copies of the cluster out of each other's database.
 //!
 //! The database holds one claim. The leader replaces it before each round of writes, and only if
-//! the ledger has it. See `docs/decisions/0021-claims.md`.
+//! the ledger has it. See `host/decisions/0021-claims.md`.
 
 use aureole_coordinator::Coordinator;
 use aureole_ledger::commands::{RecordClaim, SharedService::Archive};

@@ -2,7 +2,7 @@
 //!
 //! The leader writes a batch to its own file, and waits until a majority has fetched it. A member
 //! that missed batches fetches them from any member whose file has reached the ledger's mark. See
-//! `docs/decisions/0022-history-on-a-majority.md`.
+//! `host/decisions/0022-history-on-a-majority.md`.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

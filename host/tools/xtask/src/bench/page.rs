@@ -14,10 +14,10 @@ use super::provers;
 use promises::{LEAD, PROMISES, Promise, Target};
 
 /// The page, relative to the workspace.
-const PAGE: &str = "docs/platform-benchmarks.md";
+const PAGE: &str = "tests/bench/platform.md";
 
 /// The only page that has the targets.
-pub(super) const TARGETS: &str = "docs/targets.md";
+pub(super) const TARGETS: &str = "tests/bench/targets.md";
 
 /// Ends the part of a page that a bench writes. The text outside such blocks is written by hand.
 const BLOCK_END: &str = "\n<!-- end -->\n";
@@ -173,7 +173,7 @@ impl Page {
     /// A bench's section of the platform's page: a link to its method, when it was measured, and its figures.
     fn section(&self, bench: &str, line: &Value) -> String {
         let mut text = format!(
-            "[Method](bench-methods.md#{bench}). {}\n\n| figure | measured | how |\n|---|---|---|\n",
+            "[Method](README.md#{bench}). {}\n\n| figure | measured | how |\n|---|---|---|\n",
             measured(line)
         );
         for row in &self.rows {
@@ -339,7 +339,7 @@ mod tests {
 
     #[test]
     fn each_bench_has_the_section_that_its_figures_link_to() {
-        let methods = include_str!("../../../../../docs/bench-methods.md");
+        let methods = include_str!("../../../../../tests/bench/README.md");
         for bench in benches(PROMISES).chain(benches(LEAD)) {
             assert!(methods.contains(&format!("\n## {bench}\n")), "{bench}");
         }
@@ -358,7 +358,9 @@ mod tests {
 
     fn copy_of_the_pages() -> anyhow::Result<tempfile::TempDir> {
         let copy = tempfile::tempdir()?;
-        fs::create_dir(copy.path().join("docs"))?;
+        for folder in ["docs", "tests/bench"] {
+            fs::create_dir_all(copy.path().join(folder))?;
+        }
         for page in [PAGE, TARGETS, provers::PAGE] {
             fs::copy(crate::workspace()?.join(page), copy.path().join(page))?;
         }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::page::{TARGETS, measured, write_block};
 
 /// The page and its chart, relative to the workspace.
-pub(super) const PAGE: &str = "docs/benchmarks.md";
+pub(super) const PAGE: &str = "tests/bench/prover.md";
 const CHART: &str = "docs/benchmarks.svg";
 
 /// From this section on, the page has the figures of other benches.
@@ -229,16 +229,16 @@ fn page(line: &Value, rows: &[Value]) -> String {
          This page compares our prover with the fastest other halo2 provers, which we call its peers. `A / B` means A divided by B. For times and memory, lower is better: a ratio of 0.5 means twice as fast. The tables come from different machines and days, so compare times only within one table.\n\n\
          The first table has one proof on all cores, with its proving key in memory.\n\
          {} Our arithmetic was {}.\n\n{all_cores}\n\
-         ![Seconds for one proof of each circuit, by prover](benchmarks.svg)\n\n\
+         ![Seconds for one proof of each circuit, by prover](../../docs/benchmarks.svg)\n\n\
          - **Zakura** is `zakura-halo2-proofs` 2.2.0 with assembly and its precomputed tables. It has no KZG.\n\
          - **Upstream** is `halo2_proofs` 0.4.2 or, for KZG, `halo2-axiom` 0.5.3, both with assembly.\n\
          - All provers get the same recorded witness, and take turns, each in its own process. Upstream halo2 verifies their proofs.\n\
          - A time is the median of several runs, and ± says how far the farthest run is from it. A time without ± is one run. The speed-ups, the geometric mean and the ratios without AVX compare the fastest runs. Memory is the process's peak, with precomputed tables.\n\
          - Our time includes making the proof's random polynomials. On a server, an idle worker makes them in advance.\n\n\
-         `cargo xtask bench prove` writes the first five tables. [The method](bench-methods.md#prove) describes the circuits.\n\
-         See also [how the prover works](prover.md), and [the figures of whole nodes and clusters](platform-benchmarks.md).\n\n\
+         `cargo xtask bench prove` writes the first five tables. [The method](README.md#prove) describes the circuits.\n\
+         See also [how the prover works](../../docs/prover.md), and [the figures of whole nodes and clusters](platform.md).\n\n\
          ## On one thread\n\nOver Pasta, the geometric mean of Aureole / Zakura is {mean}.\n\n{one_thread}\n\
-         ## On many cores (calculated)\n\nWe [simulate the schedule](bench-methods.md#prove) of a proof's jobs. \
+         ## On many cores (calculated)\n\nWe [simulate the schedule](README.md#prove) of a proof's jobs. \
          Work is the sum of the jobs' times, and the critical path is their longest chain, both for 64 threads. The last two columns check the simulation against measured times. [Whole tasks](#whole-tasks-also-on-many-cores) also have a witness and a check.\n\n{many_cores}\n\
          ## Making the proving key\n\nThe time to make the verifying key and the proving key on all cores, without precomputed tables.\n\n{keys}\n\
          ## Without tables\n\nA key has no precomputed tables at its first proof. This is the time of that proof on all cores, and the peak memory up to its end.\n\n{first}",

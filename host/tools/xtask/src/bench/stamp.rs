@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use serde_json::Value;
 
 /// The pages themselves do not count as a change of what is measured.
-const NO_CHANGE: [&str; 2] = [":!docs", ":!README.md"];
+const NO_CHANGE: [&str; 3] = [":!docs", ":!README.md", ":!tests/bench/*.md"];
 
 /// The commit that is checked out, today, and this machine.
 #[derive(Debug)]

@@ -78,7 +78,7 @@ pub(super) enum Table {
     },
     /// Time, memory and gas of circuits from circom, compared with rapidsnark and snarkjs; needs 16 GiB
     Circom {
-        /// The program of rapidsnark, built as docs/bench-methods.md says
+        /// The program of rapidsnark, built as tests/bench/README.md says
         #[arg(long, value_name = "FILE")]
         rapidsnark: PathBuf,
         /// Turns of each side
@@ -284,7 +284,7 @@ mod tests {
             let rows = page::with_rows(&read(page::TARGETS)?, name, "");
             assert_eq!(rows.is_none(), promises.is_empty(), "{name}");
             assert!(promises.iter().all(|promise| promise.bench == name));
-            assert!(read("docs/bench-methods.md")?.contains(&format!("\n## {name}\n")));
+            assert!(read("tests/bench/README.md")?.contains(&format!("\n## {name}\n")));
         }
         Ok(())
     }
