@@ -14,7 +14,7 @@ use super::provers;
 use promises::{LEAD, PROMISES, Promise, Target};
 
 /// The page, relative to the workspace.
-const PAGE: &str = "tests/bench/platform.md";
+pub(super) const PAGE: &str = "tests/bench/platform.md";
 
 /// The only page that has the targets.
 pub(super) const TARGETS: &str = "tests/bench/targets.md";
