@@ -228,7 +228,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
         "# Benchmarks\n\n\
          This page compares our prover with the fastest other halo2 provers, which we call its peers. `A / B` means A divided by B. For times and memory, lower is better: a ratio of 0.5 means twice as fast. The tables come from different machines and days, so compare times only within one table.\n\n\
          The first table has one proof on all cores, with its proving key in memory.\n\
-         {} Our arithmetic was {}.\n\n{all_cores}\n\
+         {} Our SIMD backend was {}.\n\n{all_cores}\n\
          ![Seconds for one proof of each circuit, by prover](../../docs/benchmarks.svg)\n\n\
          - **Zakura** is `zakura-halo2-proofs` 2.2.0 with assembly and its precomputed tables. It has no KZG.\n\
          - **Upstream** is `halo2_proofs` 0.4.2 or, for KZG, `halo2-axiom` 0.5.3, both with assembly.\n\

@@ -1,4 +1,4 @@
-//! The benches whose programs print a table of the manual in Markdown. A run puts that table into its page, and its
+//! The benches whose programs print a table in Markdown. A run puts that table into its page, and its
 //! verdicts into the page of targets.
 
 mod targets;

@@ -326,7 +326,7 @@ pub(super) const BUGS: &[Promise] = &[
     promise(
         "bugs",
         "/blamed",
-        "mended twins that are blamed, of 30",
+        "fixed versions that are blamed, of 30",
         Way::Alone,
         Target::AtMost(1.0),
     ),
