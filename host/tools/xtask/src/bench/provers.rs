@@ -225,7 +225,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
     );
     let mean = number(&line["summary"]["one_thread"]);
     format!(
-        "# Benchmarks\n\n\
+        "# Benchmarks of the prover\n\n\
          This page compares our prover with the fastest other halo2 provers, which we call its peers. `A / B` means A divided by B. For times and memory, lower is better: a ratio of 0.5 means twice as fast. The tables come from different machines and days, so compare times only within one table.\n\n\
          The first table has one proof on all cores, with its proving key in memory.\n\
          {} Our SIMD backend was {}.\n\n{all_cores}\n\
