@@ -19,6 +19,22 @@ const MIDDLE_SIZES: RangeInclusive<usize> = (10 << 10)..=(4 << 20);
 #[derive(Clone, Copy, Debug)]
 pub struct Allocator;
 
+/// Makes all threads share two of glibc's heaps. A server calls this before it starts any thread.
+///
+/// glibc has up to eight heaps for each core, and each keeps up to 8 MiB that were freed. Any of a coordinator's threads
+/// may write its next snapshot, so it would fill them all in time.
+#[cfg_attr(
+    all(target_os = "linux", target_env = "gnu"),
+    expect(unsafe_code, reason = "glibc has no safe interface for this")
+)]
+pub fn share_heaps() {
+    // SAFETY: this only stores a number. A failure leaves the default, which works too.
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    unsafe {
+        libc::mallopt(libc::M_ARENA_MAX, 2);
+    }
+}
+
 /// Calls the same method of the allocator that serves blocks of this size.
 macro_rules! forward {
     ($size:expr, $method:ident $arguments:tt) => {

@@ -52,6 +52,9 @@ fn main() -> ExitCode {
     }
     #[cfg(feature = "evm")]
     allow_high_degrees();
+    if matches!(arguments.command, Command::Dev(_) | Command::Serve(_)) {
+        aureole_allocator::share_heaps();
+    }
     let output = arguments.output;
     let is_plugin = matches!(arguments.command, Command::Plugin(_));
     let is_circuit = matches!(arguments.command, Command::Circuit(_));
