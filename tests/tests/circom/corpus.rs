@@ -114,7 +114,10 @@ fn the_search_forges_no_proof_of_a_sound_published_circuit() -> anyhow::Result<(
     for name in ["semaphore", "eddsa", "sha256", "rsa"] {
         let user = User::alone()?;
         user.build(name, Compiler::USUAL)?;
-        let output = user.run(&format!("plugin fuzz {name}.wasm --input {name}.json"))?;
+        // Without a limit, RSA refuses hundreds of changed signatures, each after a whole witness.
+        let output = user.run(&format!(
+            "plugin fuzz {name}.wasm --input {name}.json --time 120"
+        ))?;
         assert!(output.stdout.contains("changes to"), "{output:?}");
         assert!(!output.stdout.contains("= forged:"), "{output:?}");
     }
