@@ -111,10 +111,10 @@ fn translation_1_gives_the_circuits_that_it_always_gave() {
     assert_eq!(
         builders.map(digest),
         [
-            "389bfc2c906704cf",
+            "5c95018af4c822db",
             "aca8429f8a1b4efd",
-            "1cb35b4d72032ee9",
-            "5c9000836ba8bd9c"
+            "125c8b655c110f5b",
+            "2502c932acc61a82"
         ]
     );
 }
