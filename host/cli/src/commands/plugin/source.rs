@@ -57,6 +57,7 @@ impl Source {
     }
 
     /// Whether the path is a file or a crate. A proof's folder often has the name of the node's plugin.
+    #[cfg(feature = "evm")]
     pub(crate) fn is_local(&self) -> bool {
         let is_bare_name = self.path.file_name() == Some(self.path.as_os_str());
         match self.folder() {
