@@ -111,13 +111,12 @@ fn semaphore_proves_in_chromium_under_the_key_of_the_program() -> anyhow::Result
 
 #[test]
 fn the_search_forges_no_proof_of_a_sound_published_circuit() -> anyhow::Result<()> {
-    for name in ["semaphore", "eddsa", "sha256", "rsa"] {
+    // RSA is too large for the solver, so it would pass without a search.
+    for name in ["semaphore", "eddsa", "sha256"] {
         let user = User::alone()?;
         user.build(name, Compiler::USUAL)?;
-        // Without a limit, RSA refuses hundreds of changed signatures, each after a whole witness.
-        let output = user.run(&format!(
-            "plugin fuzz {name}.wasm --input {name}.json --time 120"
-        ))?;
+        let output = user.run(&format!("plugin fuzz {name}.wasm --input {name}.json"))?;
+        assert!(!output.stdout.contains("NOT SEARCHED"), "{output:?}");
         assert!(output.stdout.contains("changes to"), "{output:?}");
         assert!(!output.stdout.contains("= forged:"), "{output:?}");
     }
