@@ -164,7 +164,7 @@ impl<F: Field> Fraction<F> {
         }
     }
 
-    /// The `x` for which `factor * x + rest` is zero, in lowest terms. There is none if the factor is always zero.
+    /// Solves `factor * x + rest = 0` for `x`, in lowest terms. Returns `None` if the factor is always zero.
     pub(super) fn solution(factor: &Self, rest: &Self) -> Option<Self> {
         let numerator = rest.numerator.times(&factor.denominator);
         let denominator = rest.denominator.times(&factor.numerator);
