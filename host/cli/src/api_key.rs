@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, bail, ensure};
 use aureole_client::{is_loopback, other_secret};
 
-use crate::arguments::{Arguments, Command, Plugin};
 use crate::files;
 
 /// The default files in which `aureole dev` and `aureole dev --nodes` store the administrator's
@@ -26,23 +25,20 @@ pub(crate) enum ApiKey {
 // === impl ApiKey ===
 
 impl ApiKey {
-    /// Reads the file of `--key-file` at once if the command has a `--key` too. Such a command may call no node,
-    /// and would then ignore the key with which the user wanted to sign or verify.
-    pub(crate) fn from_arguments(arguments: &Arguments) -> anyhow::Result<Self> {
-        let Some(path) = &arguments.key_file else {
-            return Ok(arguments.api_key.clone().map_or(Self::Default, Self::Text));
-        };
-        let is_flag = std::env::var_os("AUREOLE_KEY_FILE").is_none_or(|it| it != *path);
-        Ok(match arguments.command {
-            Command::Verify(_)
-            | Command::Receipts(_)
-            | Command::Plugin(Plugin::Publish(_) | Plugin::Sign(_))
-                if is_flag =>
-            {
-                Self::Text(read(path)?)
-            }
-            _ => Self::File(path.clone()),
-        })
+    /// The key in `file`, or else the one in `text`.
+    pub(crate) fn new(file: Option<PathBuf>, text: Option<String>) -> Self {
+        file.map(Self::File)
+            .or(text.map(Self::Text))
+            .unwrap_or(Self::Default)
+    }
+
+    /// Reads the key's file at once if `--key-file` named it, and not the environment.
+    pub(crate) fn read_flag(self) -> anyhow::Result<Self> {
+        let of_environment = std::env::var_os("AUREOLE_KEY_FILE").map(PathBuf::from);
+        match &self {
+            Self::File(path) if of_environment.as_ref() != Some(path) => read(path).map(Self::Text),
+            _ => Ok(self),
+        }
     }
 
     /// Returns the key for the node at `url`.

@@ -9,9 +9,15 @@ use clap::builder::FalseyValueParser;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
 use crate::bundle::{Chain, Destination};
+use crate::duration::duration;
+use crate::output::Output;
 
 mod admin;
 mod cluster;
+#[cfg(feature = "evm")]
+mod contract;
+#[cfg(feature = "evm")]
+mod export;
 // The manual has commands that only these features bring.
 #[cfg(all(test, feature = "apps", feature = "evm", feature = "top"))]
 mod handbook;
@@ -23,8 +29,12 @@ mod webhook;
 
 pub(crate) use admin::{Admin, Key, KeyRole, Limit, QuotaChanges, Quotas, Tenant};
 pub(crate) use cluster::{
-    AuthorityStep, Cluster, CoordinatorAccess, JoinToken, Revocable, Role, Serve, duration,
+    AuthorityStep, Cluster, CoordinatorAccess, JoinToken, Revocable, Role, Serve,
 };
+#[cfg(feature = "evm")]
+pub(crate) use contract::Contract;
+#[cfg(feature = "evm")]
+pub(crate) use export::Export;
 pub(crate) use plugin::Plugin;
 pub(crate) use receipts::{Receipts, VerifyingKey, Worker};
 pub(crate) use task::{List, Order, PastTime, Submit, Task, labels};
@@ -88,15 +98,6 @@ pub(crate) struct Arguments {
     pub(crate) api_key: Option<String>,
     #[command(subcommand)]
     pub(crate) command: Command,
-}
-
-/// How results are printed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Output {
-    /// Lines and tables, with progress bars on a terminal.
-    Text,
-    /// One JSON document on standard output, nothing else.
-    Json,
 }
 
 #[derive(Debug, Subcommand)]
@@ -371,7 +372,7 @@ pub(crate) enum Circuit {
     },
     // No doc comment here: it would replace the help text of the command's own struct.
     #[cfg(feature = "evm")]
-    Contract(crate::commands::circuit::contract::Contract),
+    Contract(Contract),
 }
 
 /// Make a proof, on a node or on this machine.

@@ -2,7 +2,7 @@
 
 mod admin;
 pub(crate) mod apply;
-pub(crate) mod circuit;
+mod circuit;
 mod cluster;
 mod dev;
 mod download;
@@ -35,44 +35,29 @@ mod task;
 mod top;
 mod unsatisfied;
 mod verify;
-pub(crate) mod verifying_key;
+mod verifying_key;
 mod webhook;
 mod worker;
 
 use std::process::ExitCode;
-use std::time::Duration;
-
-use aureole_client::{Client, Retries};
 
 use crate::api_key::ApiKey;
-use crate::arguments::{Arguments, Command, Output};
-pub(crate) use crate::files::json as read_json;
-
-/// Retries of calls that are safe to repeat: long enough for an election, short enough that users
-/// do not wait long for a node that is down.
-const RETRIES: Retries = Retries {
-    most: 3,
-    first: Duration::from_millis(150),
-    longest: Duration::from_secs(2),
-    within: Duration::from_secs(8),
-};
-
-/// How long a command waits for a new node's plugins. They compile at the lowest priority, so a busy machine takes
-/// minutes.
-const START_WAIT: Duration = Duration::from_secs(600);
-
-/// The output format, the node's address and the API key.
-pub(crate) struct Context {
-    pub(crate) output: Output,
-    url: String,
-    key: ApiKey,
-}
+use crate::arguments::{Arguments, Command, Plugin};
+use crate::context::Context;
 
 /// Runs a command; the exit code is its answer.
 pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
+    let key = ApiKey::new(arguments.key_file, arguments.api_key);
     let context = Context {
         output: arguments.output,
-        key: ApiKey::from_arguments(&arguments)?,
+        key: match arguments.command {
+            // These have a `--key` too, and may call no node. They would then ignore a `--key-file` with which
+            // the user wanted to sign or verify.
+            Command::Verify(_)
+            | Command::Receipts(_)
+            | Command::Plugin(Plugin::Publish(_) | Plugin::Sign(_)) => key.read_flag()?,
+            _ => key,
+        },
         url: arguments.url,
     };
     match arguments.command {
@@ -110,20 +95,4 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         ),
     }
     Ok(ExitCode::SUCCESS)
-}
-
-// === impl Context ===
-
-impl Context {
-    /// The node's client.
-    pub(crate) fn client(&self) -> anyhow::Result<Client> {
-        let builder = Client::builder(&self.url)
-            .retries(RETRIES)
-            .wait_for_start(START_WAIT);
-        let builder = match self.key.get(&self.url)? {
-            Some(key) => builder.key(key.trim()),
-            None => builder,
-        };
-        Ok(builder.build()?)
-    }
 }

@@ -9,7 +9,6 @@ mod cures;
 
 use std::fmt::Display;
 use std::io::{self, Write as _};
-use std::path::Path;
 
 use aureole_client::codes::access;
 use aureole_client::rest;
@@ -18,9 +17,8 @@ use serde::Serialize;
 pub(crate) use self::admin::{audit, bill, key, me, tenant, usage};
 pub(crate) use self::advice::{with_commands, without_retries};
 pub(crate) use self::cures::cure;
-use crate::arguments::Output;
-use crate::bundle::CALLDATA;
 use crate::order::InputOrder;
+use crate::output::Output;
 
 /// The exit status of a command whose reader went: 128 and the number of SIGPIPE, as a shell shows a
 /// command that the signal ended.
@@ -382,20 +380,6 @@ pub(crate) fn tasks(page: &rest::TaskPage) {
             String::from_iter(labels.chain(erased))
         );
     }
-}
-
-/// That a bundle was written, and what it is for.
-pub(crate) fn written(folder: &Path) {
-    let folder = folder.display();
-    say!("bundle written; verify it with `aureole verify {folder}`");
-}
-
-/// Where the bytes are that a contract is called with.
-pub(crate) fn call(folder: &Path) {
-    say!(
-        "call the contract with the bytes in {}",
-        folder.join(CALLDATA).display()
-    );
 }
 
 fn lints(lints: &[rest::Lint]) {

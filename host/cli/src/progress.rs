@@ -6,7 +6,7 @@ use std::time::Duration;
 use aureole_client::rest::Stage;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
-use crate::arguments::Output;
+use crate::output::Output;
 
 /// How often a spinner turns.
 pub(crate) const TURN: Duration = Duration::from_millis(100);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
 
-use super::cluster::duration;
+use crate::duration::duration;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Admin {

@@ -9,6 +9,7 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, FromArgMatches, Subcommand, ValueEnum};
 
 use super::Settings;
+use crate::duration::duration;
 
 /// Run one process of a cluster: a coordinator, a gateway, a worker, or several of them.
 ///
@@ -266,24 +267,6 @@ pub(crate) enum JoinToken {
         #[arg(long, value_name = "TIME", default_value = "24h", value_parser = duration)]
         ttl: Duration,
     },
-}
-
-/// Reads a duration.
-pub(crate) fn duration(text: &str) -> Result<Duration, String> {
-    let unit = |unit: char| match unit {
-        's' => Some(1),
-        'm' => Some(60),
-        'h' => Some(3_600),
-        'd' => Some(86_400),
-        _ => None,
-    };
-    let seconds = text.chars().last().and_then(|last| {
-        let number: u64 = text.strip_suffix(last)?.parse().ok()?;
-        number.checked_mul(unit(last)?)
-    });
-    seconds
-        .map(Duration::from_secs)
-        .ok_or_else(|| "expected a number with s, m, h or d, such as 24h".to_owned())
 }
 
 /// How to reach a coordinator. The command line overrides the environment.

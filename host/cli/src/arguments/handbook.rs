@@ -13,7 +13,7 @@ use clap::error::ErrorKind;
 use clap::{CommandFactory as _, Parser as _};
 
 use super::Arguments;
-use super::cluster::duration;
+use crate::duration::duration;
 
 /// Splits a command into words as a shell would, up to a comment, pipe or redirection. A variable
 /// is replaced with placeholder text.

@@ -71,7 +71,7 @@ pub(crate) enum Receipts {
 pub(crate) enum VerifyingKey {
     // No doc comment here: it would replace the help text of the command's own struct.
     #[cfg(feature = "evm")]
-    Export(crate::commands::verifying_key::export::Export),
+    Export(super::Export),
     /// List the published keys, and the revoked ones
     List,
     /// Show the keys of a name, or the key of a circuit

@@ -6,8 +6,8 @@ use std::time::Duration;
 use aureole_client::rest::{Labels, TaskState, Timestamp, split_label};
 use clap::{Args, Subcommand, ValueEnum};
 
-use super::cluster::duration;
 use super::{Deadline, deadline};
+use crate::duration::duration;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Task {

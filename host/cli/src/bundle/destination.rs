@@ -7,6 +7,7 @@ use anyhow::Context as _;
 use aureole_proof_file::ProofFile;
 use clap::{ArgGroup, Args};
 
+use super::CALLDATA;
 use crate::print;
 
 #[derive(Debug, Args)]
@@ -77,9 +78,15 @@ impl Destination {
                 path.display()
             ));
         }
-        print::written(path);
+        print::line(format_args!(
+            "bundle written; verify it with `aureole verify {}`",
+            path.display()
+        ));
         if has_contract && self.out.is_some() {
-            print::call(path);
+            print::line(format_args!(
+                "call the contract with the bytes in {}",
+                path.join(CALLDATA).display()
+            ));
         }
     }
 }

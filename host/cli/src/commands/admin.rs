@@ -9,8 +9,9 @@ use aureole_client::rest::{KeyRequest, Role, TenantRequest, Timestamp};
 use aureole_node::ApiKey;
 use serde_json::json;
 
-use super::{Context, restore, reverify};
+use super::{restore, reverify};
 use crate::arguments::{Admin, Key, KeyRole, Tenant};
+use crate::context::Context;
 use crate::print;
 
 /// Runs the verb.

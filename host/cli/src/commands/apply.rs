@@ -29,8 +29,9 @@ use clap::Args;
 use serde_json::{Map, Value, json};
 
 use self::plugin::Version;
-use super::Context;
-use crate::arguments::{Output, duration};
+use crate::context::Context;
+use crate::duration::duration;
+use crate::output::Output;
 use crate::{print, progress};
 
 /// The pause before a cluster that is unavailable is asked again: about one election.

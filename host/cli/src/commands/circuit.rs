@@ -1,7 +1,7 @@
 //! `aureole circuit`: shows and draws a circuit, checks an input against it, and writes its contract for Ethereum.
 
 #[cfg(feature = "evm")]
-pub(crate) mod contract;
+mod contract;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -15,9 +15,11 @@ use aureole_ir::Circuit as Recording;
 use aureole_prover::{Values, explain};
 
 use super::recorded::Recorded;
-use super::{Context, read_json, unsatisfied};
+use super::unsatisfied;
 use crate::arguments::Circuit;
 use crate::bundle::{named_public_inputs, of_each_input};
+use crate::context::Context;
+use crate::files;
 use crate::order::InputOrder;
 use crate::{only_ceremony, print, progress};
 
@@ -98,7 +100,7 @@ pub(super) async fn ready(
     circuit: &str,
     params: Option<&Path>,
 ) -> anyhow::Result<View> {
-    ready_for(context, circuit, params.map(read_json).transpose()?).await
+    ready_for(context, circuit, params.map(files::json).transpose()?).await
 }
 
 /// As [`ready`], with parameters that are read already.
@@ -170,7 +172,7 @@ async fn check(
     params: Option<&Path>,
     reveal: bool,
 ) -> anyhow::Result<ExitCode> {
-    let input = read_json(input)?;
+    let input = files::json(input)?;
     let file = PathBuf::from(circuit);
     let (report, recording, order) = if file.extension().is_some_and(|ending| ending == "wasm") {
         let component =

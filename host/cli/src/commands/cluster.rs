@@ -17,8 +17,9 @@ use aureole_node::{
 };
 use serde_json::json;
 
-use super::Context;
-use crate::arguments::{Cluster, CoordinatorAccess, JoinToken, Output};
+use crate::arguments::{Cluster, CoordinatorAccess, JoinToken};
+use crate::context::Context;
+use crate::output::Output;
 use crate::print;
 
 /// Runs a verb.

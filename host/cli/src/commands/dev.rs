@@ -8,9 +8,10 @@ use std::process::ExitCode;
 use aureole_client::is_loopback;
 use aureole_node::{Access, Founding, NodeRole, first_key, mark_for_first_party, telemetry};
 
-use super::{Context, serve};
+use super::serve;
 use crate::api_key::FIRST_KEYS;
 use crate::arguments::{DEFAULT_URL, Dev};
+use crate::context::Context;
 use crate::{cache, print};
 
 /// Runs a node, or a cluster of processes, until SIGINT or SIGTERM.

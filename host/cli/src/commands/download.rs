@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use aureole_receipts::Digest;
 use serde_json::json;
 
-use super::Context;
+use crate::context::Context;
 use crate::print;
 
 pub(super) async fn component(context: &Context, plugin: &str, out: &Path) -> anyhow::Result<()> {

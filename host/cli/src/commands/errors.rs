@@ -3,7 +3,7 @@
 use anyhow::Context as _;
 use aureole_client::codes;
 
-use super::Context;
+use crate::context::Context;
 use crate::print;
 
 /// Prints the table, or one code of it.

@@ -8,7 +8,7 @@ use aureole_client::Client;
 use aureole_client::rest::Health;
 use tokio::time::timeout;
 
-use super::Context;
+use crate::context::Context;
 use crate::print;
 
 /// How long a node may take: it answers within two seconds even where provers have every core.

@@ -27,7 +27,7 @@ use serde_json::{Value, json};
 
 use self::asset_trees::AssetTrees;
 use self::list::{Accounts, Customer, Format};
-use super::Context;
+use crate::context::Context;
 use crate::{files, print, progress};
 
 /// How long one proof may take, with its time in the node's queue.

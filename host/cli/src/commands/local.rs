@@ -10,10 +10,11 @@ use aureole_worker_engine::Stage;
 use serde_json::{Value, json};
 
 use super::recorded::Recorded;
-use super::{Context, unsatisfied};
+use super::unsatisfied;
 use crate::bundle::{
     Bundle, Chain, Destination, Kzg, Manifest, named_public_inputs, of_each_input,
 };
+use crate::context::Context;
 use crate::host::{Verified, check_contract, failure};
 use crate::inputs::{Inputs, Lines, example};
 use crate::order::InputOrder;

@@ -1,6 +1,6 @@
 //! `aureole me`: shows the key's tenant and role.
 
-use super::Context;
+use crate::context::Context;
 use crate::print;
 
 /// Asks and prints.

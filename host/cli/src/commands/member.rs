@@ -19,10 +19,11 @@ use serde_json::json;
 use zeroize::Zeroizing;
 
 use self::ballot::Ballot;
-use super::{Context, local};
-use crate::arguments::Output;
+use super::local;
 use crate::bundle::{Chain, Destination};
+use crate::context::Context;
 use crate::inputs::Inputs;
+use crate::output::Output;
 use crate::{files, print};
 
 /// Begins a secret's file, so that a secret in a list of commitments is refused.

@@ -9,7 +9,7 @@ use anyhow::{Context as _, anyhow};
 use aureole_node::midnight::{BUILT_IN, Mirror, RELEASE};
 use serde_json::json;
 
-use super::Context;
+use crate::context::Context;
 use crate::{cache, print};
 
 #[derive(Debug, clap::Subcommand)]

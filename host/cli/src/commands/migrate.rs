@@ -4,8 +4,8 @@ use aureole_node::Config;
 use aureole_node::migrations::Schema;
 use serde_json::{Value, json};
 
-use super::Context;
 use crate::arguments::Migrate;
+use crate::context::Context;
 use crate::print;
 
 /// Runs the steps that the archive lacks, or says which.

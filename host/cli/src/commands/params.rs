@@ -10,7 +10,8 @@ use aureole_kzg::{CEREMONIES, CEREMONY, CeremonyName, K_MAX, StoredParams, publi
 use clap::Subcommand;
 use serde_json::{Value, json};
 
-use super::{Context, evm};
+use super::evm;
+use crate::context::Context;
 use crate::{print, progress};
 
 #[derive(Debug, Subcommand)]

@@ -25,8 +25,8 @@ use std::process::ExitCode;
 
 use aureole_client::rest::Sharing;
 
-use super::Context;
 use crate::arguments::Plugin;
+use crate::context::Context;
 
 /// Runs the verb; the exit code is its answer.
 pub(crate) async fn run(context: &Context, verb: Plugin) -> anyhow::Result<ExitCode> {

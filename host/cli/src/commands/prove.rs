@@ -9,12 +9,15 @@ use aureole_proof_file::ProofFile;
 use aureole_verify::known_plugins;
 use serde_json::Value;
 
-use super::{Context, local, read_json, task};
-use crate::arguments::{Deadline, Output, Prove, labels};
+use super::{local, task};
+use crate::arguments::{Deadline, Prove, labels};
 use crate::bundle::{Bundle, Chain, Destination, Kzg, Manifest};
+use crate::context::Context;
+use crate::files;
 use crate::host::check_contract;
 use crate::inputs::{self, Inputs, Lines};
 use crate::order::InputOrder;
+use crate::output::Output;
 use crate::own_keys::PluginKey;
 use crate::{only_ceremony, print};
 
@@ -38,12 +41,12 @@ impl From<anyhow::Error> for NoProof {
 /// Submits, follows, downloads.
 pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()> {
     let input = match (&options.input, &options.inputs) {
-        (Some(file), _) => Inputs::One(read_json(file)?),
+        (Some(file), _) => Inputs::One(files::json(file)?),
         (None, Some(file)) if options.together => inputs::read(file)?,
         _ if options.example => Inputs::Example,
         _ => bail!("give --input FILE, --example, or --inputs FILE.jsonl --together"),
     };
-    let params = options.params.as_deref().map(read_json).transpose()?;
+    let params = options.params.as_deref().map(files::json).transpose()?;
     if let Some(file) = &options.local {
         let bundled = file.to_str().and_then(aureole_node::first_party_component);
         let component = match bundled {

@@ -14,9 +14,9 @@ use aureole_store::TileFolder;
 use serde_json::json;
 use tokio::runtime::Handle;
 
-use super::Context;
 use crate::arguments::Receipts;
 use crate::bundle::Bundle;
+use crate::context::Context;
 use crate::files::text as read;
 use crate::print;
 

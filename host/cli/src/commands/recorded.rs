@@ -13,7 +13,8 @@ use aureole_store::Secret;
 use aureole_worker_engine::{SecondPhase, together};
 use serde_json::Value;
 
-use super::{Context, read_json};
+use crate::context::Context;
+use crate::files;
 use crate::host::{Host, Recording, Schemas, failure, refused, secret};
 use crate::progress;
 use crate::workbench::Purpose;
@@ -36,7 +37,7 @@ impl Recorded {
         component: Vec<u8>,
         params: Option<&Path>,
     ) -> anyhow::Result<Self> {
-        let params = params.map(read_json).transpose()?;
+        let params = params.map(files::json).transpose()?;
         Self::record(context, component, params, Purpose::Trial).await
     }
 

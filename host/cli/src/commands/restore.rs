@@ -7,7 +7,7 @@ use anyhow::ensure;
 use aureole_node::{Config, FinishRequest, RevokedId, finish_restore, surviving_revocations};
 use clap::Args;
 
-use crate::commands::Context;
+use crate::context::Context;
 use crate::print;
 
 /// The arguments.

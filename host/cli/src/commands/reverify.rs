@@ -12,7 +12,7 @@ use aureole_client::rest::{Task, TaskState, Verdict, VerifyRequest};
 use aureole_client::{Client, TaskQuery};
 use serde::Serialize;
 
-use super::Context;
+use crate::context::Context;
 use crate::{print, progress};
 
 /// Tasks asked for at a time: the largest page.

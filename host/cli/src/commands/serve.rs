@@ -14,8 +14,9 @@ use rustix::process::{Resource, Rlimit, setrlimit};
 use serde_json::json;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use super::Context;
-use crate::arguments::{LogFormat, Output, Role, Serve, Settings};
+use crate::arguments::{LogFormat, Role, Serve, Settings};
+use crate::context::Context;
+use crate::output::Output;
 use crate::print;
 
 /// Runs a process until SIGINT or SIGTERM, or until its terminal is closed.

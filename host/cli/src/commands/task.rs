@@ -10,8 +10,10 @@ use std::time::{Duration, Instant};
 use aureole_client::rest::{Task as View, TaskEvent, TaskState};
 use futures::StreamExt as _;
 
-use super::{Context, prove};
-use crate::arguments::{Output, Task};
+use super::prove;
+use crate::arguments::Task;
+use crate::context::Context;
+use crate::output::Output;
 use crate::{print, progress, statement};
 
 /// How long `watch` and `prove` follow a task: a day, which no proof of this size takes.

@@ -4,8 +4,9 @@ use std::io::IsTerminal as _;
 
 use aureole_top::{Sampler, plain};
 
-use super::Context;
-use crate::arguments::{Output, Top};
+use crate::arguments::Top;
+use crate::context::Context;
+use crate::output::Output;
 use crate::print;
 
 /// The size of a frame that is printed: of a terminal as it comes.

@@ -7,8 +7,8 @@ use aureole_draw::Formulas;
 use aureole_ir::{ASSIGNED_TWICE, Circuit};
 use aureole_prover::Unsatisfied;
 
-use crate::arguments::Output;
 use crate::host::{Host, Recording};
+use crate::output::Output;
 use crate::print;
 
 /// The error for an input that cannot be proved. With text output, the failures are printed first.

@@ -14,8 +14,8 @@ use serde::Serialize;
 use serde_json::json;
 
 use self::named_keys::NamedKeys;
-use super::Context;
 use crate::arguments::Verify;
+use crate::context::Context;
 use crate::order::InputOrder;
 use crate::print;
 

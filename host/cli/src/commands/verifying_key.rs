@@ -1,12 +1,12 @@
 //! `aureole verifying-key`: export, publish, rotate, revoke.
 
 #[cfg(feature = "evm")]
-pub(crate) mod export;
+mod export;
 
 use aureole_client::rest;
 
-use super::Context;
 use crate::arguments::VerifyingKey;
+use crate::context::Context;
 use crate::print;
 
 /// Runs the verb.

@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use aureole_client::rest::{Delivery, DeliveryList, Webhook as View, WebhookRequest, WebhookTest};
 
-use super::Context;
 use crate::arguments::Webhook;
+use crate::context::Context;
 use crate::print;
 
 /// Runs the verb.

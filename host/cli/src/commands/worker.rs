@@ -2,8 +2,8 @@
 
 use aureole_client::rest::{WorkerInfo, WorkerList};
 
-use super::Context;
 use crate::arguments::Worker;
+use crate::context::Context;
 use crate::print;
 
 /// Runs the verb.

@@ -4,7 +4,7 @@ use aureole_client::codes::{access, request};
 use aureole_client::rest::{self, TenantRequest};
 
 use crate::arguments::{Limit, QuotaChanges, Quotas};
-use crate::commands::Context;
+use crate::context::Context;
 use crate::print;
 
 /// How often a change is tried again after another administrator has changed the tenant.

@@ -3,59 +3,22 @@
 mod foundry;
 
 use std::fs;
-use std::path::PathBuf;
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use aureole_client::rest;
 use aureole_ir::PublicInput;
-use clap::Args;
 use serde_json::json;
 
 use super::{ready, together};
+use crate::arguments::Contract;
 use crate::bundle::Chain;
-use crate::commands::plugin::source::Source;
 use crate::commands::recorded::Recorded;
-use crate::commands::{Context, read_json, task};
+use crate::commands::task;
+use crate::context::Context;
+use crate::files;
 use crate::host::{check_contract, failure, refused};
 use crate::workbench::Purpose;
 use crate::{print, progress};
-
-/// Write the Solidity contract that verifies a circuit's proofs on Ethereum.
-///
-/// PATH is a crate or a component, and no node is needed then; import the parameters first, with `aureole params
-/// import`. Otherwise it is a plugin or a circuit of the node. The command shows whose key the contract has,
-/// its public inputs, the size of its code and the gas of a call.
-#[derive(Debug, Args)]
-#[command(
-    override_usage = "aureole circuit contract [OPTIONS] --out <FILE.sol> [PATH]\n       \
-    aureole circuit contract [OPTIONS] --foundry <DIR> [PATH]"
-)]
-pub(crate) struct Contract {
-    #[command(flatten)]
-    source: Source,
-    /// JSON file with the circuit's parameters, in place of the plugin's defaults
-    #[arg(long, value_name = "FILE")]
-    params: Option<PathBuf>,
-    /// For proofs of this many inputs, as `aureole prove --together` makes them
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=i64::from(rest::TOGETHER_INPUTS_MAX)))]
-    together: Option<u32>,
-    /// Take the key of the node's plugin, even if a file or folder has the same name
-    #[arg(long)]
-    on_node: bool,
-    /// File for the contract
-    #[arg(short = 'o', long = "out", value_name = "FILE.sol", required_unless_present = "foundry", conflicts_with_all = ["foundry", "proof", "nullifier"])]
-    out: Option<PathBuf>,
-    /// Write a Foundry project: the contract, an application, a deploy script and a test
-    #[arg(long, value_name = "DIR")]
-    foundry: Option<PathBuf>,
-    /// Bundle with the proof for the project's test. The application accepts only its `root`, `last_index` and `scope`.
-    /// Default: a proof of the crate's first example
-    #[arg(long, value_name = "DIR")]
-    proof: Option<PathBuf>,
-    /// Public input that the project's application accepts once. Default: `nullifier`, or else all together
-    #[arg(long, value_name = "NAME")]
-    nullifier: Option<String>,
-}
 
 /// A contract with the facts of its circuit.
 struct CircuitContract {
@@ -235,7 +198,7 @@ async fn of_node(context: &Context, options: &Contract) -> anyhow::Result<Circui
 async fn local(context: &Context, options: &Contract) -> anyhow::Result<CircuitContract> {
     let (source, params, inputs) = (&options.source, options.params.as_deref(), options.together);
     let component = source.component_for(Some(Chain::Evm))?;
-    let params = params.map(read_json).transpose()?;
+    let params = params.map(files::json).transpose()?;
     let recorded = Recorded::record(context, component, params, Purpose::Real).await?;
     let recorded = recorded.together(inputs).await?;
     let (verifier, circuit) = (&recorded.host.bench.verifier, &recorded.recording.digest);

@@ -7,7 +7,7 @@ use aureole_node::tls::Succession;
 use serde_json::json;
 
 use crate::arguments::{AuthorityStep, CoordinatorAccess};
-use crate::commands::Context;
+use crate::context::Context;
 use crate::print;
 
 pub(super) async fn run(context: &Context, step: AuthorityStep) -> anyhow::Result<()> {

@@ -8,7 +8,7 @@ use aureole_node::tls::{Identity, Name, Role, Token, read_certificates};
 use aureole_node::{CertificatesReport, Operator, RevokeTarget};
 
 use crate::arguments::Revocable;
-use crate::commands::Context;
+use crate::context::Context;
 use crate::{files, print};
 
 /// What stands before a token's id in the list and in the audit trail.

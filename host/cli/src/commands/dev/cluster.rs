@@ -19,8 +19,9 @@ use tokio::process::{Child, Command};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::timeout;
 
-use crate::arguments::{Dev, Output, Settings};
-use crate::commands::Context;
+use crate::arguments::{Dev, Settings};
+use crate::context::Context;
+use crate::output::Output;
 use crate::{cache, print};
 
 /// How long a process may take to be ready: parameters and keys may have to be made, and the first

@@ -15,7 +15,8 @@ use serde_json::json;
 use super::ballot::Ballot;
 use crate::bundle::Bundle;
 use crate::cache::{or_temporary, params_dir};
-use crate::commands::{Context, verify::offline::published};
+use crate::commands::verify::offline::published;
+use crate::context::Context;
 use crate::{print, progress};
 
 const FOREIGN: &str = "its key is not that of Aureole's own plugin `member`";

@@ -10,7 +10,7 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::json;
 
 use crate::cache::imported_dir;
-use crate::commands::Context;
+use crate::context::Context;
 use crate::progress;
 use crate::workbench::{Purpose, Workbench};
 

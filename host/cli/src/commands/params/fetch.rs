@@ -8,7 +8,8 @@ use aureole_client::download;
 use aureole_kzg::{CEREMONIES, Error, ParamsFault, StoredParams, published_files};
 
 use crate::cache::imported_dir;
-use crate::commands::{Context, evm};
+use crate::commands::evm;
+use crate::context::Context;
 use crate::progress;
 
 /// Bytes of a published file for each row.

@@ -9,7 +9,9 @@ use aureole_prover::midnight::{K_SLOW, ParamsDir, Published};
 use serde_json::{Value, json};
 
 use super::served;
-use crate::{cache::imported_dir, commands::Context, print, progress};
+use crate::cache::imported_dir;
+use crate::context::Context;
+use crate::{print, progress};
 
 const TITLE: &str = "Midnight's trusted setup over BLS12-381";
 

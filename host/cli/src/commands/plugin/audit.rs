@@ -20,7 +20,8 @@ pub(super) use self::file::AuditFile;
 use self::witnesses::Sandboxed;
 use super::examples::{self, Example, Expectation};
 use crate::commands::recorded::whole_witness;
-use crate::commands::{Context, unsatisfied};
+use crate::commands::unsatisfied;
+use crate::context::Context;
 use crate::host::{Host, Recording, Schemas, failure};
 use crate::progress;
 

@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::source;
 use crate::bundle::Chain;
-use crate::commands::Context;
+use crate::context::Context;
 use crate::print;
 
 /// Build a plugin's component from a crate or from a circom circuit.

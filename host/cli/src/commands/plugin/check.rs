@@ -13,7 +13,8 @@ use serde_json::{Value, json};
 use super::pin::{self, Outcome, PinOptions};
 use super::source::Source;
 use super::{accumulator, examples};
-use crate::commands::{Context, read_json};
+use crate::context::Context;
+use crate::files;
 use crate::host::{Answer, Host, KeyedCircuit, Schemas, check_contract, nondeterministic};
 use crate::workbench::Purpose;
 use crate::{print, progress};
@@ -84,7 +85,7 @@ pub(super) struct Findings {
 pub(super) async fn run(context: &Context, options: &Check) -> anyhow::Result<ExitCode> {
     let pin = options.pin.read()?;
     let bytes = options.source.component()?;
-    let params = options.params.as_deref().map(read_json).transpose()?;
+    let params = options.params.as_deref().map(files::json).transpose()?;
     let size = bytes.len();
     let host = Host::open(bytes, options.k_max, Purpose::Trial).await?;
     let spinner = progress::spinner(context.output, "checking");

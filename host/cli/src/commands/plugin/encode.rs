@@ -8,7 +8,7 @@ use aureole_build::{Component, has_wide_arithmetic};
 use clap::Args;
 
 use super::build;
-use crate::commands::Context;
+use crate::context::Context;
 use crate::print;
 
 /// Make a component of a core WebAssembly module, in whatever language it was written.

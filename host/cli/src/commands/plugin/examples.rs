@@ -23,7 +23,7 @@ use aureole_runtime::Description;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::commands::read_json;
+use crate::files;
 
 /// The file for those who keep all examples in one.
 const ONE_FILE: &str = "aureole-tests.json";
@@ -86,7 +86,7 @@ pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<Example>> {
     let mut examples = Vec::new();
     for file in files(folder)? {
         let shown = file.display();
-        let list = match read_json(&file)? {
+        let list = match files::json(&file)? {
             Value::Array(list) => list,
             one => vec![one],
         };
@@ -196,7 +196,7 @@ impl Example {
     pub(crate) fn of_file(file: &Path, params: Option<Value>) -> anyhow::Result<Self> {
         Ok(Self {
             is_private: true,
-            ..Self::good(file.display().to_string(), params, read_json(file)?)
+            ..Self::good(file.display().to_string(), params, files::json(file)?)
         })
     }
 }

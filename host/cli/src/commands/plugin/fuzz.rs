@@ -16,7 +16,8 @@ use super::audit::{self, AuditFile, Auditor, merged};
 use super::examples::{self, Example};
 use super::source::Source;
 use crate::commands::recorded::Recorded;
-use crate::commands::{Context, read_json};
+use crate::context::Context;
+use crate::files;
 use crate::print;
 use crate::workbench::Purpose;
 
@@ -171,7 +172,7 @@ async fn open(
 ) -> anyhow::Result<(Recorded, Vec<(Value, Vec<Example>)>)> {
     let mut all = match &options.input {
         Some(file) => {
-            let params = options.params.as_deref().map(read_json).transpose()?;
+            let params = options.params.as_deref().map(files::json).transpose()?;
             vec![Example::of_file(file, params)?]
         }
         None => audit::examples_in(options.source.folder().unwrap_or(&options.examples))?,

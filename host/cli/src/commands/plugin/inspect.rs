@@ -11,8 +11,8 @@ use serde::Serialize;
 
 use super::source::Source;
 use crate::cache::{imported_dir, or_temporary, params_dir};
-use crate::commands::Context;
 use crate::commands::recorded::Recorded;
+use crate::context::Context;
 use crate::{print, progress};
 
 /// Show what a circuit is made of: shape, gates as formulas, lookups, rows by region, cost.

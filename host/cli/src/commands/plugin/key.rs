@@ -15,7 +15,7 @@ use serde_json::json;
 use zeroize::Zeroizing;
 
 use crate::api_key::{secret_file, secret_kind};
-use crate::commands::Context;
+use crate::context::Context;
 use crate::print;
 
 /// Starts the file, and says what it is.

@@ -8,8 +8,8 @@ use clap::Args;
 use serde_json::json;
 
 use super::source::Source;
-use crate::commands::Context;
 use crate::commands::recorded::Recorded;
+use crate::context::Context;
 use crate::print;
 
 /// Draw a circuit: columns side by side, rows downward, regions as coloured boxes.

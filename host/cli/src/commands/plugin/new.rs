@@ -17,7 +17,7 @@ use serde_json::json;
 use self::from::{Origin, OriginParser};
 use super::checkout;
 use crate::bundle::Chain;
-use crate::commands::Context;
+use crate::context::Context;
 use crate::print;
 
 /// Begin a plugin: a worked example to be changed into your own.

@@ -7,8 +7,10 @@ use clap::Args;
 
 use super::examples;
 use super::source::Source;
+use crate::commands::local;
 use crate::commands::recorded::Recorded;
-use crate::commands::{Context, local, read_json};
+use crate::context::Context;
+use crate::files;
 use crate::host::failure;
 use crate::inputs::Inputs;
 use crate::workbench::Purpose;
@@ -60,8 +62,8 @@ pub(super) async fn run(context: &Context, options: &Prove) -> anyhow::Result<()
             (example.params, example.input)
         }
         (None, Some(input)) => (
-            params.as_deref().map(read_json).transpose()?,
-            read_json(input)?,
+            params.as_deref().map(files::json).transpose()?,
+            files::json(input)?,
         ),
         (None, None) => bail!("give --input FILE or --example NAME"),
     };

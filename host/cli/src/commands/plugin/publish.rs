@@ -17,7 +17,7 @@ use super::check::{Findings, steps};
 use super::source::{self, Source};
 use super::{examples, key, registry};
 use crate::artifact::{Artifact, signature};
-use crate::commands::Context;
+use crate::context::Context;
 use crate::host::{Host, Schemas, failure};
 use crate::workbench::Purpose;
 use crate::{print, progress};

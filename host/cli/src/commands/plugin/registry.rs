@@ -9,9 +9,9 @@ use aureole_client::rest::{
 };
 use aureole_ledger::Signer;
 
-use crate::arguments::Output;
 use crate::artifact::{Artifact, Location};
-use crate::commands::Context;
+use crate::context::Context;
+use crate::output::Output;
 use crate::{print, progress};
 
 /// How long one request waits for the inspection. A node lets it wait a minute at the most, and many

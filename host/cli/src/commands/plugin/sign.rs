@@ -9,7 +9,9 @@ use clap::Args;
 use serde_json::json;
 
 use super::key;
-use crate::{artifact::signature, commands::Context, print};
+use crate::artifact::signature;
+use crate::context::Context;
+use crate::print;
 
 /// Sign a component, and write the signature to FILE.wasm.aureole-sig.
 ///

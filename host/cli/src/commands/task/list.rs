@@ -6,8 +6,9 @@ use anyhow::Context as _;
 use aureole_client::rest::{TaskPage, Timestamp};
 use aureole_client::{Sort, TaskQuery};
 
-use crate::arguments::{List, Order, Output, PastTime};
-use crate::commands::Context;
+use crate::arguments::{List, Order, PastTime};
+use crate::context::Context;
+use crate::output::Output;
 use crate::print;
 
 /// Tasks asked for at a time: the most that a node gives.

@@ -8,7 +8,8 @@ use aureole_client::rest::{BATCH_TASKS_MAX, BatchItem, BatchReport, TaskRequest}
 use aureole_client::{Client, Error, Problem, json};
 
 use crate::arguments::{Submit, labels};
-use crate::commands::{Context, prove, read_json};
+use crate::commands::prove;
+use crate::context::Context;
 use crate::{files, print};
 
 /// Bytes of the lines that go into one batch: half of what a node takes as a body. A line that is
@@ -35,8 +36,8 @@ pub(super) async fn run(context: &Context, options: Submit) -> anyhow::Result<Ex
         anyhow::bail!("give a circuit or plugin with --input, or --batch");
     };
     let mut request = TaskRequest {
-        params: options.params.as_deref().map(read_json).transpose()?,
-        input: read_json(input)?,
+        params: options.params.as_deref().map(files::json).transpose()?,
+        input: files::json(input)?,
         priority: options.priority,
         deadline: options.deadline.map(prove::deadline).transpose()?,
         labels: labels(&options.label)?,

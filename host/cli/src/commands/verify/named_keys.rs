@@ -10,7 +10,7 @@ use aureole_verify::{Outcome, Reason, ReasonCode};
 use super::BundleVerdict;
 use crate::arguments::Verify;
 use crate::bundle::read_bounded;
-use crate::commands::Context;
+use crate::context::Context;
 use crate::print;
 
 /// The keys that count in place of the first-party ones and the user's own.

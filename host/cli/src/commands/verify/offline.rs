@@ -18,9 +18,9 @@ use super::{BundleVerdict, NamedKeys, UNKNOWN_GROUP, UNKNOWN_KEY};
 use crate::arguments::Verify;
 use crate::bundle::{Bundle, Kzg, VERIFYING_KEY, of_each_input};
 use crate::cache::{or_temporary, params_dir};
-use crate::commands::Context;
 #[cfg(feature = "evm")]
 use crate::commands::evm;
+use crate::context::Context;
 use crate::order::InputOrder;
 use crate::{files, own_keys, print, progress};
 

@@ -1,7 +1,6 @@
 //! `aureole verifying-key export`: writes the key file with which a recipient verifies small proof files.
 
 use std::fs;
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context as _, bail, ensure};
@@ -11,39 +10,16 @@ use aureole_proof_file::KeyFile;
 use aureole_prover::{K_MAX, circuit_limits};
 use aureole_verify::known_plugins;
 use aureole_worker_engine::together;
-use clap::Args;
 use serde_json::json;
 
+use crate::arguments::Export;
 use crate::bundle::{Bundle, Chain};
-use crate::commands::plugin::source::Source;
 use crate::commands::recorded::Recorded;
-use crate::commands::{Context, circuit, evm, read_json, task};
+use crate::commands::{circuit, evm, task};
+use crate::context::Context;
+use crate::files;
 use crate::workbench::Purpose;
 use crate::{own_keys, print, progress};
-
-/// Write a circuit's verifying key as a small file, for `aureole verify --key FILE`.
-///
-/// With that file, a recipient verifies proof files that lack the circuit, as `aureole prove --small` writes them.
-/// PATH is a component, a crate, a whole proof file or a bundle's folder. Otherwise it is a plugin or a circuit of the
-/// node. The circuit must be over BN254.
-#[derive(Debug, Args)]
-#[command(mut_arg("path", |path| path.help("A component, a crate, a proof, or the node's plugin or circuit")))]
-pub(crate) struct Export {
-    #[command(flatten)]
-    source: Source,
-    /// JSON file with the circuit's parameters, in place of the plugin's defaults
-    #[arg(long, value_name = "FILE")]
-    params: Option<PathBuf>,
-    /// Take the key of the node's plugin, even if a file or folder has the same name
-    #[arg(long)]
-    on_node: bool,
-    /// Write only the key with this digest. A proof needs it, unless you have chosen its key before
-    #[arg(long, value_name = "DIGEST")]
-    key: Option<String>,
-    /// File for the key
-    #[arg(short = 'o', long = "out", value_name = "FILE")]
-    out: PathBuf,
-}
 
 pub(super) async fn run(context: &Context, options: &Export) -> anyhow::Result<()> {
     let path = &options.source.path;
@@ -83,7 +59,7 @@ pub(super) async fn run(context: &Context, options: &Export) -> anyhow::Result<(
 /// Makes the key on this machine.
 async fn of_plugin(context: &Context, options: &Export) -> anyhow::Result<KeyFile> {
     let component = options.source.component_for(Some(Chain::Evm))?;
-    let params = options.params.as_deref().map(read_json).transpose()?;
+    let params = options.params.as_deref().map(files::json).transpose()?;
     let recorded = Recorded::record(context, component, params, Purpose::Real).await?;
     let recording = &recorded.recording;
     check_field(&recording.circuit)?;

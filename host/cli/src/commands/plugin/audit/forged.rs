@@ -8,8 +8,8 @@ use aureole_store::Secret;
 use clap::Args;
 
 use crate::bundle::{Bundle, Chain, Kzg, Manifest, named_public_inputs};
-use crate::commands::Context;
 use crate::commands::recorded::Recorded;
+use crate::context::Context;
 use crate::host::{Host, failure, refused};
 use crate::order::InputOrder;
 use crate::workbench::Purpose;

@@ -15,7 +15,7 @@ use indicatif::ProgressBar;
 use serde_json::json;
 
 use super::Circom;
-use crate::commands::Context;
+use crate::context::Context;
 use crate::host::Host;
 use crate::workbench::Purpose;
 use crate::{print, progress};

@@ -4,9 +4,9 @@
 use aureole_audit::{Finding, Report, Verdict};
 
 use super::{Bench, Outcome};
-use crate::commands::Context;
 use crate::commands::plugin::audit::{AuditFile, Auditor, SHORT_TIME, merged};
 use crate::commands::plugin::examples::{self, Example};
+use crate::context::Context;
 use crate::print;
 
 /// The report for all examples, if there was one to search, and its warnings.
