@@ -166,6 +166,14 @@ function wanted() {
   return { keys: keys ? keys.split(/[\s,]+/).filter(Boolean) : null, expect, one_of: lists, log_keys: log ? [log] : [] };
 }
 
+/**
+ * One byte above the limit is enough for the verifier to refuse a file.
+ * @param {Blob} file
+ */
+async function bytesOf(file) {
+  return new Uint8Array(await file.slice(0, FILE_BYTES_MAX + 1).arrayBuffer());
+}
+
 /** @param {number} [maxWork] */
 async function check(maxWork) {
   if (!chosen) return;
@@ -186,10 +194,11 @@ async function check(maxWork) {
   own.onmessage = (event) => finish(event.data);
   own.onerror = () => finish({ error: "the verifier could not start: use a current browser" });
   try {
-    const file = new Uint8Array(await chosen.blob.slice(0, FILE_BYTES_MAX + 1).arrayBuffer());
-    const published = await byId("published").files?.[0]?.slice(0, FILE_BYTES_MAX).text();
-    const keyFiles = await Promise.all(Array.from(byId("key-file").files ?? [], (key) => key.slice(0, FILE_BYTES_MAX).text()));
-    own.postMessage({ packed, recipient: [recipient, published, maxWork, keyFiles.length > 0 ? keyFiles : null], file });
+    const file = await bytesOf(chosen.blob);
+    const published = await Promise.all(Array.from(byId("published").files ?? [], bytesOf));
+    const keyFiles = await Promise.all(Array.from(byId("key-file").files ?? [], bytesOf));
+    const keySizes = keyFiles.length > 0 ? keyFiles.map((bytes) => bytes.length) : null;
+    own.postMessage({ packed, recipient: [recipient, published[0]?.length, maxWork, keySizes], files: [...published, ...keyFiles, file] });
   } catch {
     finish({ error: "the file could not be read: choose it again, and not a folder" });
   }

@@ -36,14 +36,17 @@ export function useFiles(module, worker) {
 export async function verify(file, options = {}) {
   const { signal, published, keyFile, maxWork, filesUrl, ...wanted } = options;
   if (maxWork !== undefined && !(maxWork > 0)) throw new TypeError("`maxWork` must be a number of seconds above 0");
+  const demands = recipientOf(wanted);
+  const publishedFiles = published === undefined ? [] : [await bytesOf(published)];
+  const keyFiles = keyFile === undefined ? undefined : await Promise.all([keyFile].flat().map(bytesOf));
   const recipient = [
-    recipientOf(wanted),
-    await textOf(published),
+    demands,
+    publishedFiles[0]?.length,
     maxWork && Math.min(Math.ceil(maxWork), Number.MAX_SAFE_INTEGER),
-    keyFile === undefined ? null : await Promise.all([keyFile].flat().map(textOf)),
+    keyFiles?.map((bytes) => bytes.length),
   ];
   if (!node && !globalThis.Worker) throw new Error("no worker can start here: verify in a page, or in an extension's offscreen document");
-  const job = { packed: await own("verifier.bin", filesUrl), recipient, file: await bytesOf(file) };
+  const job = { packed: await own("verifier.bin", filesUrl), recipient, files: [...publishedFiles, ...(keyFiles ?? []), await bytesOf(file)] };
   let answer = await (node ? run(new TextDecoder().decode(await own("worker.js", filesUrl)), job, signal) : inBrowser(filesUrl, job, signal));
   // In WebKitGTK the module now and then traps on a file that it otherwise verifies. A verdict is never asked for twice.
   if (!node && "trapped" in answer) {
@@ -105,11 +108,6 @@ function written(value, option) {
   if (elements.some((one) => one === undefined || one === null)) throw new TypeError(`\`${option}\` has no value`);
   // Without the space, the elements [1, 234, 567] would read as the amount 1,234,567.
   return elements.join(", ");
-}
-
-/** @param {ProofFile} [file] */
-async function textOf(file) {
-  return file === undefined ? null : new TextDecoder().decode(await bytesOf(file));
 }
 
 /** @param {ProofFile} file */

@@ -1,7 +1,7 @@
 // @ts-check
 // Runs the verifier, a WASI command, on one file. It imports nothing, so that a page can start it from a blob.
 
-/** @typedef {{ packed: Uint8Array<ArrayBuffer>, recipient: object, file: Uint8Array }} Job */
+/** @typedef {{ packed: Uint8Array<ArrayBuffer>, recipient: object, files: Uint8Array[] }} Job */
 
 /** halo2-axiom takes the highest degree of a circuit from its environment. */
 const ENVIRONMENT = new TextEncoder().encode("MAX_DEGREE=129\0");
@@ -44,8 +44,8 @@ async function unpack(packed) {
 }
 
 /** @param {Job} job */
-async function run({ packed, recipient, file }) {
-  const input = [new TextEncoder().encode(`${JSON.stringify(recipient)}\n`), file];
+async function run({ packed, recipient, files }) {
+  const input = [new TextEncoder().encode(`${JSON.stringify(recipient)}\n`), ...files];
   const [decoder, written] = [new TextDecoder(), ["", "", ""]];
   /** @type {WebAssembly.Memory} */
   let memory;
@@ -73,7 +73,7 @@ async function run({ packed, recipient, file }) {
       return 0;
     },
     fd_read(_fd, list, count, done) {
-      if (input[0].length === 0 && input.length > 1) input.shift();
+      while (input[0].length === 0 && input.length > 1) input.shift();
       const into = first(list, count);
       const part = input[0].subarray(0, into.length);
       into.set(part);

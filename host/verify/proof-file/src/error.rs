@@ -13,7 +13,7 @@ pub enum Error {
     )]
     TooLong,
     /// The file is not text.
-    #[error("this is not a proof file: it is not text in UTF-8 or UTF-16")]
+    #[error("this is not a proof file: {}", aureole_text::EncodingError)]
     Encoding,
     /// The file is not JSON, or has no `format`.
     #[error("this is not a proof file, which is JSON with \"format\": \"{FORMAT}\": {0}")]

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::limits::{CLAIM_BYTES_MAX, FILE_BYTES_MAX, INPUTS_MAX};
-use crate::text::{decode, quoted};
+use crate::text::quoted;
 use crate::{Bytes, CircuitBytes, Error, Presentation};
 
 /// Names the format. A reader refuses any other.
@@ -136,7 +136,7 @@ impl ProofFile {
         Ok(self)
     }
 
-    /// Reads a file in UTF-8 or UTF-16. The circuit stays compressed.
+    /// Reads a file in UTF-8, or in UTF-16 with a byte-order mark. The circuit stays compressed.
     ///
     /// # Errors
     /// A file of another kind, above a limit, or with a missing, unknown or repeated member.
@@ -144,7 +144,7 @@ impl ProofFile {
         if bytes.len() > FILE_BYTES_MAX {
             return Err(Error::TooLong);
         }
-        let text = decode(bytes)?;
+        let text = aureole_text::decode(bytes).map_err(|_| Error::Encoding)?;
         let cause = |error: serde_json::Error| quoted(&error.to_string());
         let head: Head = serde_json::from_str(&text).map_err(|e| Error::Foreign(cause(e)))?;
         if head.format != FORMAT {

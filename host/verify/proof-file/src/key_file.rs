@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::file::Head;
 use crate::limits::KEY_FILE_BYTES_MAX;
-use crate::text::{decode, quoted};
+use crate::text::quoted;
 use crate::{Bytes, CircuitBytes, Error, FORMAT};
 
 /// Names the format of key files. A reader refuses any other.
@@ -29,7 +29,7 @@ pub struct KeyFile {
 }
 
 impl KeyFile {
-    /// Reads a file in UTF-8 or UTF-16.
+    /// Reads a file in UTF-8, or in UTF-16 with a byte-order mark.
     ///
     /// # Errors
     /// [`Error::KeyFile`].
@@ -38,7 +38,8 @@ impl KeyFile {
             let fault = format!("it has more than {KEY_FILE_BYTES_MAX} bytes");
             return Err(Error::KeyFile(fault));
         }
-        let text = decode(bytes).map_err(|_| Error::KeyFile("it is not text".to_owned()))?;
+        let text =
+            aureole_text::decode(bytes).map_err(|error| Error::KeyFile(error.to_string()))?;
         let malformed = |error: serde_json::Error| Error::KeyFile(quoted(&error.to_string()));
         let head: Head = serde_json::from_str(&text).map_err(malformed)?;
         match head.format.as_str() {

@@ -1,6 +1,7 @@
 //! The verifier as a WASI command, which `host/verify/page/web/worker.js` runs.
 //!
-//! Its input is one line of JSON, `[recipient, published file, limit on the work, key files]`, then the proof file.
+//! Its input is one line of JSON, `[recipient, published file's size, limit on the work, key files' sizes]`. The bytes
+//! of those files follow, and then the proof file.
 //! Its output is `{"verdict": …}` or `{"error": "…", "work": …}`. WASI gives halo2-axiom the randomness
 //! and the environment variable that it needs.
 
@@ -11,7 +12,8 @@ use aureole_ipa::params_in_memory;
 use aureole_ir::CheckedCircuit;
 use aureole_proof_file::{KeyFile, ProofFile};
 use aureole_verify::{
-    Cause, Computed, Error, Options, Parameters, PastaParams, Recipient, Verdict, verify_with,
+    Cause, Computed, Error, Options, Parameters, PastaParams, Published, Recipient, Verdict,
+    verify_with,
 };
 use serde_json::json;
 
@@ -21,7 +23,7 @@ const SHIPPED: &[u8] = include_bytes!("../pasta.params");
 const SHIPPED_K_MIN: u32 = 4;
 
 /// The first line of the input.
-type Demands = (Recipient, Option<String>, Option<u64>, Option<Vec<String>>);
+type Demands = (Recipient, Option<u64>, Option<u64>, Option<Vec<u64>>);
 
 struct BundledParameters;
 
@@ -62,20 +64,27 @@ fn main() -> io::Result<()> {
     writeln!(io::stdout(), "{answer}")
 }
 
+fn next_file(size: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    io::stdin().take(size).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
 fn judge() -> Result<Verdict, Cause> {
-    let (mut line, mut file) = (String::new(), Vec::new());
+    let mut line = String::new();
     io::stdin().read_line(&mut line)?;
-    io::stdin().read_to_end(&mut file)?;
     let (recipient, published, max_work, key_files): Demands = serde_json::from_str(&line)
         .map_err(|error| format!("the options are malformed: {error}"))?;
     let mut options = Options::default();
-    options.published = published.as_deref().map(str::parse).transpose()?;
+    if let Some(size) = published {
+        options.published = Some(Published::read(&next_file(size)?)?);
+    }
     options.max_work = max_work;
-    let read = |text: String| KeyFile::read(text.as_bytes());
+    let read = |size| Ok::<_, Cause>(KeyFile::read(&next_file(size)?)?);
     options.key_files = key_files
-        .map(|texts| texts.into_iter().map(read).collect())
+        .map(|sizes| sizes.into_iter().map(read).collect())
         .transpose()?;
-    let file = ProofFile::read(&file)?;
+    let file = ProofFile::read(&next_file(u64::MAX)?)?;
     Ok(verify_with(
         &file,
         &recipient,

@@ -11,7 +11,7 @@ use crate::error::quoted;
 use crate::limits::PUBLISHED_BYTES_MAX;
 use crate::{Error, Expectation, PublicValue, reading};
 
-/// A list's `published.json`, a `ballot.json`, or another file of a group's folder. Parse it from the file's text.
+/// A list's `published.json`, a `ballot.json`, or another file of a group's folder.
 #[derive(Clone, Debug)]
 pub struct Published {
     application: Application,
@@ -107,11 +107,23 @@ impl Published {
         }
     }
 
-    fn read(text: &str) -> Result<Self, String> {
-        if text.len() > PUBLISHED_BYTES_MAX {
+    /// Reads a file in UTF-8, or in UTF-16 with a byte-order mark.
+    ///
+    /// # Errors
+    /// [`Error::Recipient`] for a file of another kind, or above the limit.
+    pub fn read(bytes: &[u8]) -> Result<Self, Error> {
+        Self::parse(bytes).map_err(|fault| {
+            Error::Recipient(format!(
+                "the published file cannot be read: {fault}; give a list's published.json, a ballot.json, or a file of a group's folder"
+            ))
+        })
+    }
+
+    fn parse(bytes: &[u8]) -> Result<Self, String> {
+        if bytes.len() > PUBLISHED_BYTES_MAX {
             return Err(format!("it has more than {PUBLISHED_BYTES_MAX} bytes"));
         }
-        let text = text.trim_start_matches('\u{feff}');
+        let text = aureole_text::decode(bytes).map_err(|error| error.to_string())?;
         let malformed = |error: serde_json::Error| quoted(&error.to_string());
         let Document {
             format,
@@ -120,9 +132,9 @@ impl Published {
             last_index,
             date,
             assets,
-        } = serde_json::from_str(text).map_err(malformed)?;
+        } = serde_json::from_str(&text).map_err(malformed)?;
         let is_ballot = format.as_deref() == Some(BallotTerms::FORMAT);
-        let ballot = is_ballot.then(|| serde_json::from_str(text));
+        let ballot = is_ballot.then(|| serde_json::from_str(&text));
         let ballot = ballot.transpose().map_err(malformed)?;
         // With two totals for one asset, a custodian could split its customers.
         let names = assets
@@ -162,10 +174,6 @@ impl FromStr for Published {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self, Error> {
-        Self::read(text).map_err(|fault| {
-            Error::Recipient(format!(
-                "the published file cannot be read: {fault}; give a list's published.json, a ballot.json, or a file of a group's folder"
-            ))
-        })
+        Self::read(text.as_bytes())
     }
 }

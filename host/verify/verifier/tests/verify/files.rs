@@ -1,6 +1,7 @@
 //! Reading and writing the proof file.
 
 use aureole_proof_file::{Error, ProofFile, limits::FILE_BYTES_MAX};
+use aureole_verify::Published;
 
 use crate::vector;
 
@@ -8,13 +9,29 @@ use crate::vector;
 fn a_file_reads_back_as_editors_and_shells_save_it() {
     let file = vector("range");
     let text = file.write().unwrap().replace('\n', "\r\n");
-    for text in [format!("\u{feff}{text}"), text] {
-        let little = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-        let big = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
-        for bytes in [little, big, text.into_bytes()] {
-            assert_eq!(ProofFile::read(&bytes).unwrap(), file);
-        }
+    for bytes in as_saved(&text) {
+        assert_eq!(ProofFile::read(&bytes).unwrap(), file);
     }
+    let error = ProofFile::read(b"{\"format\": \"\xe9\"}").unwrap_err();
+    assert!(error.to_string().ends_with("save the file as UTF-8"));
+}
+
+#[test]
+fn a_published_file_reads_as_editors_and_shells_save_it() {
+    let text = r#"{"root": "0x12", "total": "7"}"#;
+    for bytes in as_saved(text) {
+        Published::read(&bytes).unwrap();
+    }
+    let error = Published::read(b"{\"date\": \"\xe9\"}").unwrap_err();
+    assert!(error.to_string().contains("save the file as UTF-8"));
+}
+
+/// UTF-8 without and with a byte-order mark, and UTF-16 in both byte orders.
+fn as_saved(text: &str) -> [Vec<u8>; 4] {
+    let marked = format!("\u{feff}{text}");
+    let little = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let big = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
+    [text.into(), marked.into_bytes(), little, big]
 }
 
 #[test]
