@@ -30,7 +30,7 @@ codes! {
         "Try again after Retry-After. The operator must repair the database or the connection to it.";
     DISK_FULL = "node.disk_full", 507, "a disk of the cluster is full",
         "A coordinator stores no more data: it needs the remaining space for its log.",
-        "Ask the operator to free space with `aureole cluster gc`, or to use a larger disk.";
+        "Ask the operator to enlarge the disk, or to keep fewer old proofs with `archive.keep` and then run `aureole cluster gc`.";
     NO_MAJORITY = "node.no_majority", 503, "too few coordinators stored the data",
         "A majority of coordinators must have the data on disk. That did not happen in time, so the request was not accepted.",
         "Try again after Retry-After.";
