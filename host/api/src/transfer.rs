@@ -60,15 +60,6 @@ pub const fn upload_time_max(bytes: u64) -> Duration {
     Duration::from_millis(bytes.saturating_mul(1000) / SLOWEST_UPLOAD)
 }
 
-/// The messages that send a blob.
-pub fn put_messages(digest: &[u8; 32], bytes: &Bytes) -> PutMessages {
-    put_parts(
-        digest,
-        bytes.len() as u64,
-        stream::iter([Ok(bytes.clone())]).boxed(),
-    )
-}
-
 /// The messages that send a blob of `total` bytes while it is read. They end at a part that cannot
 /// be read, so the receiver refuses the blob as too short.
 pub fn put_parts(
@@ -238,7 +229,9 @@ mod tests {
     #[test]
     fn a_blob_is_sent_whole_behind_its_head() {
         let bytes = Bytes::from(vec![7; CHUNK_BYTES + 1]);
-        let sent: Vec<PutBlobRequest> = block_on(put_messages(&[1; 32], &bytes).collect());
+        let parts = stream::iter([Ok(bytes.clone())]).boxed();
+        let messages = put_parts(&[1; 32], bytes.len() as u64, parts);
+        let sent: Vec<PutBlobRequest> = block_on(messages.collect());
         let lengths: Vec<usize> = sent.iter().map(|message| message.bytes.len()).collect();
         assert_eq!(lengths, [0, CHUNK_BYTES, 1]);
         let head = sent.first().unwrap().head.clone().unwrap();

@@ -8,6 +8,7 @@ use aureole_api::transfer;
 use aureole_ledger::Digest;
 use aureole_store::{BLOB_BYTES_MAX, Blobs as _, SMALL_BLOB_BYTES_MAX};
 use bytes::Bytes;
+use futures::{StreamExt as _, stream};
 use std::sync::atomic::Ordering;
 use tonic::Code;
 use tonic::transport::Channel;
@@ -16,6 +17,11 @@ use crate::town::{BlobCluster, channel};
 
 fn client(town: &BlobCluster, member: u64) -> BlobsClient<Channel> {
     BlobsClient::new(channel(&town.member(member).address()))
+}
+
+fn put_messages(digest: &[u8; 32], bytes: &Bytes) -> transfer::PutMessages {
+    let parts = stream::iter([Ok(bytes.clone())]).boxed();
+    transfer::put_parts(digest, bytes.len() as u64, parts)
 }
 
 fn part(digest: &Digest, offset: u64, length: u64) -> v1::GetBlobRequest {
@@ -31,7 +37,7 @@ async fn a_workers_blob_reaches_a_majority_and_any_member_serves_it() {
     let town = BlobCluster::of(3).await;
     let bytes = Bytes::from(vec![7; 600_000]);
     let digest = Digest::of(&bytes);
-    let messages = transfer::put_messages(digest.as_bytes(), &bytes);
+    let messages = put_messages(digest.as_bytes(), &bytes);
     client(&town, 1).put(messages).await.unwrap();
     assert!(town.holders(&digest).await.len() >= 2);
     for member in [1, 2, 3] {
@@ -109,7 +115,7 @@ async fn a_large_blob_reaches_a_majority_and_a_damaged_copy_is_replaced() {
     let (digest, bytes) = (Digest::of(&bytes), Bytes::from(bytes));
     let put = async |digest: &[u8; 32]| {
         client(&town, 1)
-            .put(transfer::put_messages(digest, &bytes))
+            .put(put_messages(digest, &bytes))
             .await
     };
     assert_eq!(put(&[0; 32]).await.unwrap_err().code(), Code::DataLoss);
@@ -210,7 +216,7 @@ async fn malformed_digests_task_ids_and_keys_are_refused() {
 async fn a_refusal_carries_the_stable_code() {
     let mut town = BlobCluster::of(3).await;
     let bytes = Bytes::from_static(b"bytes");
-    let messages = || transfer::put_messages(Digest::of(&bytes).as_bytes(), &bytes);
+    let messages = || put_messages(Digest::of(&bytes).as_bytes(), &bytes);
     town.member(1).gauge.0.store(0, Ordering::SeqCst);
     let full = client(&town, 1).put(messages()).await.unwrap_err();
     assert_eq!(full.code(), Code::ResourceExhausted);
