@@ -7,19 +7,7 @@
 //! types (schemars) ─┘        └ host/api/openapi.json, which a test keeps equal
 //! ```
 
-mod circuits;
-mod node;
-mod operation;
 mod page;
-mod parameters;
-mod plugins;
-mod proofs;
-mod receipts;
-mod refusals;
-mod rollout;
-mod tasks;
-mod tenants;
-mod webhooks;
 mod write;
 
 use std::sync::LazyLock;
@@ -33,37 +21,12 @@ use serde_json::Value;
 
 pub(crate) use page::{page, script, style};
 
-use crate::routes;
-use operation::Operation;
-
-/// Every operation, in document order, with the roles from the route table.
-fn operations() -> Vec<Operation> {
-    let mut operations = [
-        plugins::operations(),
-        circuits::operations(),
-        rollout::operations(),
-        tasks::operations(),
-        proofs::operations(),
-        receipts::operations(),
-        webhooks::operations(),
-        tenants::operations(),
-        node::operations(),
-    ]
-    .concat();
-    for (method, path, access) in routes::table() {
-        let is_row =
-            |operation: &&mut Operation| operation.method == method && operation.path == path;
-        if let Some(operation) = operations.iter_mut().find(is_row) {
-            operation.access = access;
-        }
-    }
-    operations
-}
+use crate::routes::operations;
 
 /// The document of this build.
 #[must_use]
 pub fn document() -> Value {
-    write::document(&operations())
+    write::document(&operations::all())
 }
 
 /// `/openapi.json`: the document, serialised once.

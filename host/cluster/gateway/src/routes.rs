@@ -9,6 +9,7 @@ mod errors;
 mod events;
 mod health;
 mod log;
+pub(crate) mod operations;
 mod plain;
 mod plugins;
 mod proofs;

@@ -10,9 +10,10 @@ use schemars::{
 };
 use serde_json::{Map, Value, json};
 
-use crate::Access;
-
-use super::operation::{Body, Operation, Parameter, Reply, Shape};
+use crate::{
+    Access,
+    routes::operations::{Body, Operation, Parameter, Reply, Shape},
+};
 
 const ABOUT: &str = "Submit tasks to a node or cluster and get proofs. Responses are JSON \
     regardless of `accept`. Except for health, error codes and this document, every operation \

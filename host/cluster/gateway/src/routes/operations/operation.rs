@@ -208,7 +208,7 @@ impl Operation {
     }
 
     /// The path in OpenAPI syntax, where a wildcard is an ordinary parameter.
-    pub(super) fn written_path(&self) -> String {
+    pub(crate) fn written_path(&self) -> String {
         self.path.replace("{*", "{")
     }
 
@@ -225,14 +225,14 @@ impl Operation {
 // === impl Header ===
 
 impl Header {
-    pub(super) const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Location => "Location",
             Self::Etag => "ETag",
         }
     }
 
-    pub(super) const fn says(self) -> &'static str {
+    pub(crate) const fn says(self) -> &'static str {
         match self {
             Self::Location => "The path of the resource on this node.",
             Self::Etag => {
