@@ -1,9 +1,10 @@
 //! The observations of a run, which the invariants check.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aureole_ledger::{Digest, Outcome, TaskId, TaskPhase};
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 
 /// What a client wants done.
@@ -152,6 +153,6 @@ impl History {
 
 impl SharedHistory {
     pub(crate) fn write(&self) -> MutexGuard<'_, History> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

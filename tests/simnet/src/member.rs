@@ -3,8 +3,8 @@
 
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use aureole_api::internal::v1;
@@ -16,6 +16,7 @@ use aureole_coordinator::{
 };
 use aureole_ledger::{Digest, Reading, TaskId};
 use aureole_store::Depot;
+use parking_lot::{Mutex, MutexGuard};
 use tonic::body::Body;
 use tonic::codegen::http::Request;
 use tonic::transport::Server;
@@ -99,7 +100,7 @@ impl MemberSlot {
 
     /// The coordinator that runs here. Callers must not keep it across a crash.
     pub(crate) fn running(&self) -> MutexGuard<'_, Option<Coordinator>> {
-        self.running.lock().unwrap_or_else(PoisonError::into_inner)
+        self.running.lock()
     }
 
     fn config_of_life(&self, life: u64) -> Config {

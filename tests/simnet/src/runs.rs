@@ -1,9 +1,11 @@
 //! Runs the simulation with many seeds, or with the one seed that failed.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 use crate::limits::SCHEDULES;
 use crate::{History, Plan, run};
@@ -69,14 +71,12 @@ fn lived(seeds: std::ops::Range<u64>) -> Vec<RunOutcome> {
                         return;
                     }
                     let ran = live(seed);
-                    runs.lock()
-                        .unwrap_or_else(PoisonError::into_inner)
-                        .push(ran);
+                    runs.lock().push(ran);
                 }
             });
         }
     });
-    let mut runs = runs.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let mut runs = runs.into_inner();
     runs.sort_by_key(|ran| ran.plan.seed);
     tell(&runs, begun.elapsed());
     runs

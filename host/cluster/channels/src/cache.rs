@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use aureole_api::leader::{COORDINATORS_MAX, Redirect};
 use futures::future::BoxFuture;
+use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 use tonic::body::Body;
@@ -86,10 +87,6 @@ pub fn unreachable(metadata: &MetadataMap) -> impl Iterator<Item = &str> {
         .filter_map(|address| address.to_str().ok())
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 // === impl Channels ===
 
 impl Channels {
@@ -149,7 +146,7 @@ impl Channels {
 
     /// Has the next call to an address make a new connection. Behind a load balancer, that reaches another member.
     pub fn hang_up(&self, address: &str) {
-        lock(&self.open).remove(address);
+        self.open.lock().remove(address);
     }
 
     /// Waits until the host's IP address is known.
@@ -158,7 +155,7 @@ impl Channels {
     }
 
     fn connection(&self, address: &str) -> Result<Arc<Connection>, DialError> {
-        let mut open = lock(&self.open);
+        let mut open = self.open.lock();
         let generation = self.dial.generation();
         if let Some(connection) = open.get(address).filter(|it| it.generation == generation) {
             return Ok(Arc::clone(connection));
@@ -190,7 +187,10 @@ impl Channel {
     fn note_failure(&self) {
         // Members judge each other through Raft.
         if self.member.is_none() {
-            lock(&self.channels.failed).insert(Arc::clone(&self.address), Instant::now());
+            self.channels
+                .failed
+                .lock()
+                .insert(Arc::clone(&self.address), Instant::now());
         }
     }
 
@@ -200,7 +200,7 @@ impl Channel {
         let Some(status) = status.filter(|it| it.code() == Code::Unauthenticated) else {
             return;
         };
-        let mut complained = lock(&self.channels.complained);
+        let mut complained = self.channels.complained.lock();
         if complained.is_none_or(|at| at.elapsed() >= COMPLAIN_EVERY) {
             *complained = Some(Instant::now());
             let (coordinator, reason) = (&*self.address, status.message());
@@ -235,7 +235,7 @@ impl Service<Request<Body>> for Channel {
             headers.insert(addressee::HEADER, member.into());
         }
         // A follower passes this on, so that a leader which its callers cannot reach hands over.
-        lock(&self.channels.failed).retain(|address, at| {
+        self.channels.failed.lock().retain(|address, at| {
             let is_recent = at.elapsed() < UNREACHABLE_FOR;
             if is_recent && let Ok(address) = address.parse() {
                 headers.append(UNREACHABLE, address);
@@ -245,7 +245,10 @@ impl Service<Request<Body>> for Channel {
         let channel = self.clone();
         Box::pin(async move {
             let connection = channel.channels.connection(&channel.address)?;
-            lock(&connection.waiting_since).get_or_insert_with(Instant::now);
+            connection
+                .waiting_since
+                .lock()
+                .get_or_insert_with(Instant::now);
             let call = Call {
                 channel,
                 connection,
@@ -258,8 +261,12 @@ impl Service<Request<Body>> for Channel {
             })?;
             call.channel.note_refusal(response.headers());
             if !call.channel.is_misdirected(response.headers()) {
-                *lock(&call.connection.waiting_since) = None;
-                lock(&call.channel.channels.failed).remove(&call.channel.address);
+                *call.connection.waiting_since.lock() = None;
+                call.channel
+                    .channels
+                    .failed
+                    .lock()
+                    .remove(&call.channel.address);
             }
             Ok(response)
         })
@@ -270,14 +277,14 @@ impl Service<Request<Body>> for Channel {
 
 impl Drop for Call {
     fn drop(&mut self) {
-        let waiting_since = *lock(&self.connection.waiting_since);
+        let waiting_since = *self.connection.waiting_since.lock();
         if waiting_since.is_none_or(|since| since.elapsed() < SILENCE_MAX) {
             return;
         }
         if self.channel.channels.silence == Silence::IsFailure {
             self.channel.note_failure();
         }
-        let (mut open, address) = (lock(&self.channel.channels.open), &*self.channel.address);
+        let (mut open, address) = (self.channel.channels.open.lock(), &*self.channel.address);
         // Another call may have replaced it already. Calls that still use it keep it open until they end.
         if open
             .get(address)

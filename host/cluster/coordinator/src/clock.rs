@@ -1,10 +1,11 @@
 //! The clock for proposals. It is based on this machine's clocks, and is never behind the newest
 //! time in the ledger. Followers follow the leader's clock.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_ledger::{Millis, SteadyClock};
+use parking_lot::Mutex;
 
 use crate::config::Clock;
 use crate::limits::CLOCK_WRONG_MS;
@@ -43,7 +44,7 @@ impl LedgerClock {
     /// Returns the time. Must not be called while the state's lock is held.
     pub(crate) fn now(&self) -> Millis {
         let newest = self.facts.read(aureole_ledger::State::time);
-        let mut steady = self.steady.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut steady = self.steady.lock();
         let reading = self.clocks.read();
         let now = steady.clock.now(reading, newest);
         let wrong = now.abs_diff(reading.wall) > CLOCK_WRONG_MS;
@@ -67,7 +68,7 @@ impl LedgerClock {
     /// Adopts the leader's time, which was requested when the stopwatch showed `asked`. Must not be
     /// called on a leader, whose time never goes back.
     pub(crate) fn follow(&self, leaders: Millis, asked: Duration) {
-        let mut steady = self.steady.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut steady = self.steady.lock();
         let reading = self.clocks.read();
         let waited = reading.stopwatch.saturating_sub(asked).as_millis();
         // Add one millisecond for the fraction that was rounded away.

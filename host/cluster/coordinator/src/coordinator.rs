@@ -17,6 +17,7 @@ use aureole_ledger::{
     TaskId, TaskRecord, TenantId, WorkerId, WorkerView,
 };
 use aureole_store::{SharedBlobs, TileLog};
+use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::sync::broadcast::{self, error::RecvError};
 use tokio::sync::watch;
@@ -69,7 +70,7 @@ pub struct DiskUse {
 pub struct Coordinator {
     inner: Arc<Inner>,
     stop: CancellationToken,
-    planner: Arc<std::sync::Mutex<Option<JoinHandle<()>>>>,
+    planner: Arc<Mutex<Option<JoinHandle<()>>>>,
 }
 
 impl fmt::Debug for Coordinator {
@@ -148,7 +149,7 @@ impl Coordinator {
         Ok(Self {
             inner,
             stop,
-            planner: Arc::new(std::sync::Mutex::new(Some(planner))),
+            planner: Arc::new(Mutex::new(Some(planner))),
         })
     }
 
@@ -537,11 +538,7 @@ impl Coordinator {
     pub async fn shutdown(&self) {
         self.stop.cancel();
         self.inner.hub.close();
-        let planner = self
-            .planner
-            .lock()
-            .unwrap_or_else(std::sync::PoisonError::into_inner)
-            .take();
+        let planner = self.planner.lock().take();
         if let Some(planner) = planner
             && let Err(error) = planner.await
         {

@@ -5,9 +5,9 @@
 //! forgives once more.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
 use aureole_ledger::{AttemptRef, Digest, TaskId};
+use parking_lot::Mutex;
 
 /// The forgiven proof of each running attempt that had one.
 #[derive(Debug, Default)]
@@ -24,7 +24,7 @@ impl Fallbacks {
         proof: Digest,
         is_running: impl Fn(&TaskId) -> bool,
     ) -> bool {
-        let mut forgiven = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut forgiven = self.0.lock();
         forgiven.retain(|(task, _), _| is_running(task));
         *forgiven
             .entry((attempt.task, attempt.attempt))

@@ -5,12 +5,12 @@
 //! which leases it took over; see `planner.rs`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use aureole_api::internal::v1;
 use aureole_ledger::{
     AttemptRef, Digest, Millis, Stage, TaskId, TrustRecord, WorkerId, WorkerView,
 };
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, watch};
 use tonic::Status;
 
@@ -176,22 +176,17 @@ impl Inner {
 // === impl Hub ===
 
 impl Hub {
-    // Nothing in here panics while it holds the lock.
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Starts serving workers as the leader. `inherited` are the previous leader's leases.
     pub(crate) fn start_leading(&self, inherited: BTreeSet<AttemptRef>) {
-        self.lock().inherited = inherited;
-        self.lock().leads_since = Some(tokio::time::Instant::now());
+        self.inner.lock().inherited = inherited;
+        self.inner.lock().leads_since = Some(tokio::time::Instant::now());
         self.presides.send_replace(true);
     }
 
     /// Stops serving workers. Their streams end with `refusal`, which names the new leader.
     pub(crate) fn stop_leading(&self, refusal: &Status) {
         self.presides.send_replace(false);
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         inner.stages.clear();
         inner.inherited.clear();
         inner.on_their_way.clear();
@@ -204,7 +199,7 @@ impl Hub {
 
     /// Waits until the previous leader's workers have had the time to join this one.
     pub(crate) async fn workers_returned(&self) {
-        let since = self.lock().leads_since;
+        let since = self.inner.lock().leads_since;
         if let Some(since) = since {
             tokio::time::sleep_until(since + WORKERS_REJOIN).await;
         }
@@ -223,7 +218,7 @@ impl Hub {
         instance: &[u8],
         now: Millis,
     ) -> Result<(), JoinRefusal> {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         if let Some(session) = inner.sessions.get(worker) {
             let heard_ms = now.saturating_sub(session.heard_at);
             let is_here = !session.stream.is_closed() && heard_ms < DUPLICATE_ID_SILENCE_MS;
@@ -241,7 +236,7 @@ impl Hub {
         mut worker: JoiningWorker,
         now: Millis,
     ) -> Result<(u64, mpsc::Receiver<Assigned>), JoinRefusal> {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         if !*self.presides.borrow() {
             return Err(JoinRefusal::NotLeader);
         }
@@ -269,7 +264,7 @@ impl Hub {
 
     /// Removes a worker whose stream ended, unless it has joined again since.
     pub(crate) fn leave(&self, worker: &WorkerId, number: u64, now: Millis) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let session = inner.sessions.get(worker);
         if session.is_some_and(|session| session.number == number) {
             inner.part(worker, now);
@@ -285,7 +280,7 @@ impl Hub {
         warm: Option<BTreeSet<Digest>>,
         now: Millis,
     ) -> bool {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let Some(session) = inner.sessions.get_mut(worker) else {
             return true;
         };
@@ -301,7 +296,7 @@ impl Hub {
 
     /// Notes that a worker has a circuit's keys, before its next heartbeat says so.
     pub(crate) fn note_warm(&self, worker: &WorkerId, circuit: Digest) {
-        if let Some(session) = self.lock().sessions.get_mut(worker)
+        if let Some(session) = self.inner.lock().sessions.get_mut(worker)
             && session.worker.warm.len() < WARM_CIRCUITS_MAX
         {
             session.worker.warm.insert(circuit);
@@ -310,7 +305,7 @@ impl Hub {
 
     /// Gives a worker no further assignments. False when it is not joined.
     pub(crate) fn drain(&self, worker: &WorkerId) -> bool {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let Some(session) = inner.sessions.get_mut(worker) else {
             return false;
         };
@@ -324,20 +319,20 @@ impl Hub {
         worker: &WorkerId,
         with: impl FnOnce(&mut Failures) -> T,
     ) -> Option<T> {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let session = inner.sessions.get_mut(worker)?;
         Some(with(&mut session.worker.failures))
     }
 
     /// Stops all assignments.
     pub(crate) fn quiesce(&self) {
-        self.lock().quiet = true;
+        self.inner.lock().quiet = true;
     }
 
     /// Ends every stream.
     pub(crate) fn close(&self) {
         self.presides.send_replace(false);
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         inner.quiet = true;
         inner.missed.clear();
         inner.sessions.clear();
@@ -347,7 +342,7 @@ impl Hub {
     /// return, so that no task is refused that they could run. Without any connected worker,
     /// nothing is refused anyway.
     pub(crate) fn views(&self, now: Millis) -> Vec<WorkerView> {
-        let inner = self.lock();
+        let inner = self.inner.lock();
         if inner.quiet || inner.sessions.is_empty() {
             return Vec::new();
         }
@@ -361,12 +356,12 @@ impl Hub {
 
     /// Returns the cores that a joined worker announced.
     pub(crate) fn cores_of(&self, worker: &WorkerId) -> Option<u32> {
-        Some(self.lock().sessions.get(worker)?.worker.cores)
+        Some(self.inner.lock().sessions.get(worker)?.worker.cores)
     }
 
     /// Returns the joined workers.
     pub(crate) fn statuses(&self) -> Vec<WorkerStatus> {
-        let inner = self.lock();
+        let inner = self.inner.lock();
         let workers = inner.sessions.values().map(|session| &session.worker);
         workers
             .map(|worker| WorkerStatus {
@@ -388,7 +383,7 @@ impl Hub {
     /// Puts an assignment into a worker's stream. Returns false if there is no stream or it is
     /// full.
     pub(crate) fn send(&self, worker: &WorkerId, assignment: v1::Assignment) -> bool {
-        let inner = self.lock();
+        let inner = self.inner.lock();
         let session = inner.sessions.get(worker);
         session.is_some_and(|session| session.stream.try_send(Ok(assignment)).is_ok())
     }
@@ -396,17 +391,17 @@ impl Hub {
     /// Notes that a lease is about to be granted. It is in flight until [`Self::hand_over`] puts it
     /// into its worker's stream, or [`Self::forget`] gives it up.
     pub(crate) fn expect(&self, attempt: AttemptRef) {
-        self.lock().on_their_way.insert(attempt);
+        self.inner.lock().on_their_way.insert(attempt);
     }
 
     /// Returns whether a lease is still being sent to its worker, which cannot have it yet.
     pub(crate) fn is_on_its_way(&self, attempt: &AttemptRef) -> bool {
-        self.lock().on_their_way.contains(attempt)
+        self.inner.lock().on_their_way.contains(attempt)
     }
 
     /// Notes that a lease is no longer being sent to its worker.
     pub(crate) fn forget(&self, attempt: &AttemptRef) {
-        self.lock().on_their_way.remove(attempt);
+        self.inner.lock().on_their_way.remove(attempt);
     }
 
     /// Puts a lease into its worker's stream. Returns false if there is no stream, if it is full,
@@ -417,7 +412,7 @@ impl Hub {
         worker: &WorkerId,
         lease: v1::Assignment,
     ) -> bool {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let session = inner.sessions.get(worker);
         let session = session.filter(|session| !session.worker.draining);
         let sent = session.is_some_and(|session| session.stream.try_send(Ok(lease)).is_ok());
@@ -430,19 +425,19 @@ impl Hub {
     /// Notes whether an attempt's proof waits for a batch.
     pub(crate) fn set_parked(&self, attempt: AttemptRef, is_parked: bool) {
         match is_parked {
-            true => self.lock().parked.insert(attempt),
-            false => self.lock().parked.remove(&attempt),
+            true => self.inner.lock().parked.insert(attempt),
+            false => self.inner.lock().parked.remove(&attempt),
         };
     }
 
     /// Returns the attempts whose proofs wait for a batch.
     pub(crate) fn parked(&self) -> BTreeSet<AttemptRef> {
-        self.lock().parked.clone()
+        self.inner.lock().parked.clone()
     }
 
     /// Remembers the stage of an attempt.
     pub(crate) fn set_stage(&self, attempt: AttemptRef, stage: Stage) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         if inner.stages.len() < STAGES_REMEMBERED_MAX || inner.stages.contains_key(&attempt.task) {
             inner.stages.insert(attempt.task, (attempt.attempt, stage));
         }
@@ -450,16 +445,16 @@ impl Hub {
 
     /// Returns the attempt and stage that were last reported for a task.
     pub(crate) fn stage(&self, task: &TaskId) -> Option<(u32, Stage)> {
-        self.lock().stages.get(task).copied()
+        self.inner.lock().stages.get(task).copied()
     }
 
     /// Forgets the stages of tasks that are no longer running.
     pub(crate) fn retain_stages(&self, running: impl Fn(&TaskId) -> bool) {
-        self.lock().stages.retain(|task, _| running(task));
+        self.inner.lock().stages.retain(|task, _| running(task));
     }
 
     /// Returns whether a lease is from the previous leader, and forgets that it is.
     pub(crate) fn take_inherited(&self, attempt: &AttemptRef) -> bool {
-        self.lock().inherited.remove(attempt)
+        self.inner.lock().inherited.remove(attempt)
     }
 }

@@ -31,11 +31,12 @@ use std::fmt::{self, Debug};
 use std::fs::{File, TryLockError};
 use std::ops::RangeBounds;
 use std::path::Path;
-use std::sync::{Arc, Mutex, Weak, mpsc};
+use std::sync::{Arc, Weak, mpsc};
 use std::time::{Duration, Instant};
 
 use openraft::storage::{LogFlushed, RaftLogStorage};
 use openraft::{EntryPayload, LogState, OptionalSend, RaftLogReader, StorageIOError};
+use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use self::change::Change;
@@ -48,7 +49,7 @@ pub(crate) use self::journal::FILE;
 use self::journal::NewJournal;
 use self::memory::{EntrySource, Memory};
 use self::reader::Reader;
-use self::writer::{Contents, Job, Shared, Writer, locked};
+use self::writer::{Contents, Job, Shared, Writer};
 use crate::batch::Batch;
 use crate::identity::Identity;
 use crate::leadership::{Speeds, TimedPart};
@@ -92,16 +93,16 @@ impl Debug for LogTail {
 
 impl LogTail {
     pub(crate) fn position(&self) -> Option<LogId> {
-        locked(&self.0.upgrade()?).memory.last()
+        self.0.upgrade()?.lock().memory.last()
     }
 
     /// Returns the index of the last entry up to this one in which the ledger forgets erased tasks.
     pub(crate) fn last_erasure(&self, upto: u64) -> Option<u64> {
-        locked(&self.0.upgrade()?).memory.last_erasure(upto)
+        self.0.upgrade()?.lock().memory.last_erasure(upto)
     }
 
     pub(crate) fn write(&self) -> Option<WriteTime> {
-        locked(&self.0.upgrade()?).last_write
+        self.0.upgrade()?.lock().last_write
     }
 }
 
@@ -151,7 +152,7 @@ impl LogStore {
 
     /// Returns the last purged entry.
     pub(crate) fn purged(&self) -> Option<LogId> {
-        locked(&self.shared).memory.purged
+        self.shared.lock().memory.purged
     }
 
     /// Returns the commands of the entries after this one, committed or not.
@@ -171,7 +172,7 @@ impl LogStore {
         cluster: &str,
         member: u64,
     ) -> Result<Identity, LogError> {
-        let known = locked(&self.shared).memory.identity.clone();
+        let known = self.shared.lock().memory.identity.clone();
         if let Some(found) = known {
             if found.cluster == cluster && found.member == member {
                 return Ok(found);
@@ -207,7 +208,7 @@ impl LogStore {
         write: impl FnOnce(&mut Writer) -> Result<(), LogError> + Send + 'static,
     ) -> Result<(), LogError> {
         let began = tokio::time::Instant::now();
-        let note = |ended| locked(&self.shared).last_write = Some(WriteTime { began, ended });
+        let note = |ended| self.shared.lock().last_write = Some(WriteTime { began, ended });
         note(None);
         let (done, written) = oneshot::channel();
         self.send(move |writer| {
@@ -222,7 +223,7 @@ impl LogStore {
 
     fn range(&self, range: impl RangeBounds<u64>) -> Result<Vec<Entry>, LogError> {
         let (found, mut cold) = {
-            let contents = locked(&self.shared);
+            let contents = self.shared.lock();
             let range = (range.start_bound().cloned(), range.end_bound().cloned());
             (contents.memory.range(range), contents.cold())
         };
@@ -319,7 +320,7 @@ impl RaftLogStorage<Types> for LogStore {
     type LogReader = Self;
 
     async fn get_log_state(&mut self) -> Result<LogState<Types>, StorageError> {
-        let contents = locked(&self.shared);
+        let contents = self.shared.lock();
         Ok(LogState {
             last_purged_log_id: contents.memory.purged,
             last_log_id: contents.memory.last(),
@@ -344,7 +345,7 @@ impl RaftLogStorage<Types> for LogStore {
     /// acknowledged. It would find out append by append, and already answer reads once the term's
     /// first entry is applied.
     async fn read_vote(&mut self) -> Result<Option<Vote>, StorageError> {
-        let contents = locked(&self.shared);
+        let contents = self.shared.lock();
         let memory = &contents.memory;
         let me = memory.identity.as_ref().map(|identity| identity.member);
         Ok(memory.vote.map(|vote| Vote {

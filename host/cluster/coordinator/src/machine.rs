@@ -2,7 +2,7 @@
 
 mod holds;
 
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, TryLockError};
+use std::sync::Arc;
 
 use aureole_ledger::commands::{
     CompleteMeasured, CompleteTask, ExpireLease, FailAttempt, FailMeasured, LoseLease,
@@ -12,6 +12,7 @@ use aureole_ledger::{Command, Digest, Outcome, State, StateError, TaskId, TaskKi
 use aureole_store::{TileLog, TileLogError};
 use openraft::storage::{RaftStateMachine, Snapshot};
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, StorageIOError};
+use parking_lot::RwLock;
 use tokio::sync::{Notify, broadcast};
 
 use crate::events::{Event, events_of};
@@ -52,42 +53,30 @@ impl Facts {
         }
     }
 
-    // Ignores poisoning, because `apply` changes one record at a time and does not panic.
-    fn reading(&self) -> RwLockReadGuard<'_, Applied> {
-        self.applied.read().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn writing(&self) -> RwLockWriteGuard<'_, Applied> {
-        self.applied.write().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Applies entries, unless a reader keeps the state locked.
     fn try_apply(&self, entries: Vec<Entry>) -> Result<(Vec<Outcomes>, Vec<Event>), Vec<Entry>> {
         for _ in 0..READERS_PATIENCE {
             match self.applied.try_write() {
-                Ok(mut applied) => return Ok(applied.apply_all(entries, &self.log)),
-                Err(TryLockError::Poisoned(poisoned)) => {
-                    return Ok(poisoned.into_inner().apply_all(entries, &self.log));
-                }
+                Some(mut applied) => return Ok(applied.apply_all(entries, &self.log)),
                 // Most readers look at one task.
-                Err(TryLockError::WouldBlock) => std::thread::yield_now(),
+                None => std::thread::yield_now(),
             }
         }
         Err(entries)
     }
 
     pub(crate) fn read<R>(&self, look: impl FnOnce(&State) -> R) -> R {
-        let applied = self.reading();
+        let applied = self.applied.read();
         holds::timed(|| look(&applied.state))
     }
 
     /// Reads the membership as of the last applied entry.
     pub(crate) fn members<R>(&self, look: impl FnOnce(&StoredMembership) -> R) -> R {
-        look(&self.reading().membership)
+        look(&self.applied.read().membership)
     }
 
     fn for_snapshot(&self) -> Applied {
-        let applied = self.reading();
+        let applied = self.applied.read();
         Applied {
             state: holds::timed(|| applied.state.without_indexes()),
             last: applied.last,
@@ -97,12 +86,12 @@ impl Facts {
 
     /// Returns the index of the last applied entry.
     pub(crate) fn last_index(&self) -> Option<u64> {
-        self.reading().last.map(|id| id.index)
+        self.applied.read().last.map(|id| id.index)
     }
 
     /// Returns the index of the last applied entry, and the digest of the state after it.
     pub(crate) fn stamp(&self) -> (Option<u64>, Result<Digest, StateError>) {
-        let applied = self.reading();
+        let applied = self.applied.read();
         (applied.last.map(|id| id.index), applied.state.digest())
     }
 
@@ -247,7 +236,7 @@ impl RaftStateMachine<Types> for Machine {
     type SnapshotBuilder = Builder;
 
     async fn applied_state(&mut self) -> Result<(Option<LogId>, StoredMembership), StorageError> {
-        let applied = self.facts.reading();
+        let applied = self.facts.applied.read();
         Ok((applied.last, applied.membership.clone()))
     }
 
@@ -263,7 +252,8 @@ impl RaftStateMachine<Types> for Machine {
             // A slow reader holds the lock, and this thread must keep sending heartbeats.
             Err(entries) => {
                 let facts = Arc::clone(&self.facts);
-                let applied = apart(move || facts.writing().apply_all(entries, &facts.log)).await;
+                let applied =
+                    apart(move || facts.applied.write().apply_all(entries, &facts.log)).await;
                 applied.map_err(|error| StorageIOError::apply(last.unwrap_or_default(), &error))?
             }
         };
@@ -313,7 +303,7 @@ impl RaftStateMachine<Types> for Machine {
         };
         let facts = Arc::clone(&self.facts);
         apart(move || {
-            let old = std::mem::replace(&mut *facts.writing(), new);
+            let old = std::mem::replace(&mut *facts.applied.write(), new);
             // Freeing many tasks takes a while too.
             drop(old);
         })

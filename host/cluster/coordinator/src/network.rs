@@ -18,7 +18,7 @@ mod tests;
 
 use std::collections::BTreeMap;
 use std::future::Future;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::internal::v1;
@@ -34,6 +34,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, Snapshot};
+use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 use tokio::time::Instant;
@@ -170,7 +171,7 @@ impl Network {
 
     /// Returns whether a member has recently answered an append from this one.
     pub(crate) fn hears(&self, member: u64) -> bool {
-        let answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
+        let answers = self.answers.lock();
         let answered = answers.get(&member);
         answered.is_some_and(|at| at.elapsed() < self.timeouts.member_silence())
     }
@@ -306,8 +307,7 @@ impl Peer {
         let answer: Answer = self.call(patience, send).await?;
         if answer.is_ok() {
             self.has_answered = true;
-            let answers = self.network.answers.lock();
-            let mut answers = answers.unwrap_or_else(PoisonError::into_inner);
+            let mut answers = self.network.answers.lock();
             answers.insert(self.target, Instant::now());
         }
         Ok(answer)

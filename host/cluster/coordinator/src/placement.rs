@@ -4,11 +4,12 @@
 //! A plugin's description names its backend. The planner reads it before the plugin's first lease.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aureole_ledger::limits::{CEREMONY_WAIT_MS, PLUGINS_MAX};
 use aureole_ledger::{CeremonyParams, Command, Digest, Millis, PluginBackends, State};
 use futures::future::join_all;
+use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::time::timeout;
 
@@ -41,24 +42,19 @@ struct Description {
 // === impl Placement ===
 
 impl Placement {
-    // Nothing in here panics while it holds the lock.
-    fn lock(&self) -> MutexGuard<'_, PlacementState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(crate) fn backends(&self) -> Arc<PluginBackends> {
-        Arc::clone(&self.lock().backends)
+        Arc::clone(&self.0.lock().backends)
     }
 
     /// Notes that this member is storing imported parameters. It repeats this until it is done.
     pub(crate) fn expect_params(&self, now: Millis) {
-        self.lock().params_move_until = Some(now.saturating_add(CEREMONY_WAIT_MS));
+        self.0.lock().params_move_until = Some(now.saturating_add(CEREMONY_WAIT_MS));
     }
 
     /// Notes the ledger's parameters.
     pub(crate) fn see_params(&self, state: &State, now: Millis) {
         let params: Vec<_> = state.ceremonies().map(|(_, params)| params).collect();
-        let mut parts = self.lock();
+        let mut parts = self.0.lock();
         if parts.params != params {
             parts.params = params;
             parts.params_move_until = parts.params_move_until.max(Some(now));
@@ -67,12 +63,12 @@ impl Placement {
 
     /// Says whether a lease from that time may have missed new parameters.
     pub(crate) fn params_moved_since(&self, time: Millis) -> bool {
-        self.lock().params_move_until >= Some(time)
+        self.0.lock().params_move_until >= Some(time)
     }
 
     /// Returns the descriptions to read for the leases of a plan, by plugin.
     fn unread(&self, state: &State, plan: &[Command], now: Millis) -> BTreeMap<Digest, Digest> {
-        let mut parts = self.lock();
+        let mut parts = self.0.lock();
         let is_recent = |at: &Millis| now.saturating_sub(*at) < DESCRIPTION_RETRY_MS;
         parts.unreadable.retain(|_, at| is_recent(at));
         if parts.backends.len() as u64 > PLUGINS_MAX {
@@ -106,7 +102,7 @@ impl Inner {
         }
         let reads = unread.values().map(|digest| self.read_backend(digest));
         let backends = join_all(reads).await;
-        let mut parts = self.placement.lock();
+        let mut parts = self.placement.0.lock();
         for (plugin, backend) in unread.into_keys().zip(backends) {
             if let Some(backend) = backend {
                 Arc::make_mut(&mut parts.backends).insert(plugin, backend);

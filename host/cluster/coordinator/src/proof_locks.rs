@@ -5,9 +5,10 @@
 //! This is kept in memory on the leader, which handles all results.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aureole_ledger::Digest;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 /// A lock for each proof whose completion is running. The running completions bound their number.
@@ -36,17 +37,12 @@ impl ProofLocks {
         loop {
             // Created before the check, so that a release in between is not missed.
             let ended = self.ended.notified();
-            if self.lock().insert(proof) {
+            if self.taken.lock().insert(proof) {
                 let proof_locks = Arc::clone(self);
                 return ProofGuard { proof_locks, proof };
             }
             ended.await;
         }
-    }
-
-    // Nothing in here panics while it holds the lock.
-    fn lock(&self) -> MutexGuard<'_, BTreeSet<Digest>> {
-        self.taken.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -54,7 +50,7 @@ impl ProofLocks {
 
 impl Drop for ProofGuard {
     fn drop(&mut self) {
-        self.proof_locks.lock().remove(&self.proof);
+        self.proof_locks.taken.lock().remove(&self.proof);
         self.proof_locks.ended.notify_waiters();
     }
 }

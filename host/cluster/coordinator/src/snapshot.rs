@@ -21,10 +21,11 @@
 use std::fs::File;
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aureole_ledger::{Digest, State, StateError};
 use aureole_store::TileLogError;
+use parking_lot::Mutex;
 use thiserror::Error;
 
 use crate::raft::{LogId, SnapshotMeta};
@@ -169,12 +170,6 @@ impl SnapshotFile {
         }
     }
 
-    /// Waits until no other thread replaces the snapshot. A panic leaves only a temporary file,
-    /// which the next write replaces.
-    fn lock(&self) -> MutexGuard<'_, SnapshotPositions> {
-        self.written.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Replaces a file. On disk when it returns.
     fn write(&self, name: &str, snapshot: &Stored) -> Result<(), SnapshotError> {
         let path = self.dir.join(name);
@@ -265,7 +260,7 @@ impl SnapshotFile {
     /// Returns the snapshot's metadata, if there is a snapshot. Fails if [`Self::read_checked`] has
     /// found its state damaged.
     pub(crate) fn read_meta(&self) -> Result<Option<SnapshotMeta>, SnapshotError> {
-        if self.lock().is_damaged {
+        if self.written.lock().is_damaged {
             return Err(self.damaged("its state was found damaged when it was read"));
         }
         Ok(self.begin(FILE)?.map(|(meta, _)| meta))
@@ -278,7 +273,7 @@ impl SnapshotFile {
             .read(FILE)?
             .ok_or_else(|| self.damaged("the file is missing"))?;
         if let Err(error) = self.decode(&stored) {
-            let mut written = self.lock();
+            let mut written = self.written.lock();
             // It may have been replaced since it was read.
             written.is_damaged = stored.meta.last_log_id >= written.snapshot;
             return Err(error);
@@ -336,7 +331,7 @@ impl SnapshotFile {
             .encode()
             .map_err(|source| SnapshotError::State { path, source })?;
         let stored = Stored { meta, state };
-        let mut written = self.lock();
+        let mut written = self.written.lock();
         if stored.meta.last_log_id >= written.snapshot {
             self.write(FILE, &stored)?;
             written.snapshot = stored.meta.last_log_id;
@@ -349,7 +344,7 @@ impl SnapshotFile {
     /// Stores the snapshot that the leader sent, before openraft decides whether to install it. It
     /// is on disk when this returns. The caller reports the decision with [`Self::decided`].
     pub(crate) fn receive(&self, stored: &Stored) -> Result<(), SnapshotError> {
-        let mut written = self.lock();
+        let mut written = self.written.lock();
         let last = stored.meta.last_log_id;
         // The log may be purged up to the newest snapshot that openraft was given.
         if last > written.received.max(written.snapshot) {
@@ -363,7 +358,7 @@ impl SnapshotFile {
     /// Notes that openraft has installed or rejected a received snapshot. After the last decision,
     /// a remaining file is removed, because it is unused and may be large.
     pub(crate) fn decided(&self) -> Result<(), SnapshotError> {
-        let mut written = self.lock();
+        let mut written = self.written.lock();
         written.undecided = written.undecided.saturating_sub(1);
         if written.undecided == 0 && written.received.is_some() {
             let path = self.dir.join(RECEIVED);
@@ -377,7 +372,7 @@ impl SnapshotFile {
     /// in memory too.
     pub(crate) fn install(&self, stored: &Stored) -> Result<State, SnapshotError> {
         let state = self.decode(stored)?;
-        let mut written = self.lock();
+        let mut written = self.written.lock();
         let last = stored.meta.last_log_id;
         if last.is_some() && last == written.received {
             self.promote()?;

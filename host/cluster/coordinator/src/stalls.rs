@@ -10,7 +10,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use aureole_api::codes::task::TIMEOUT;
@@ -21,6 +20,7 @@ use aureole_ledger::{
     AttemptRef, Command, Lease, Millis, PluginBackends, Problem, State, TaskId, TaskKind,
     TaskRecord, WorkerHealth, WorkerId, WorkerView, has_second_worker,
 };
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::config::Config;
@@ -60,26 +60,21 @@ pub(crate) struct Round<'a> {
 // === impl StallDetector ===
 
 impl StallDetector {
-    // Nothing in here panics while it holds the lock.
-    fn lock(&self) -> MutexGuard<'_, StallState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Forgets everything, because the reports went to another leader meanwhile.
     pub(crate) fn clear(&self) {
-        *self.lock() = StallState::default();
+        *self.0.lock() = StallState::default();
     }
 
     /// Notes a report of progress.
     pub(crate) fn note_progress(&self, attempt: &AttemptRef) {
-        if let Some(progress) = self.lock().attempts.get_mut(attempt) {
+        if let Some(progress) = self.0.lock().attempts.get_mut(attempt) {
             progress.reported_at = Some(Instant::now());
         }
     }
 
     /// Notes that an attempt has delivered its result.
     pub(crate) fn note_result(&self, attempt: AttemptRef) {
-        let mut parts = self.lock();
+        let mut parts = self.0.lock();
         let progress = parts.attempts.entry(attempt).or_insert_with(Progress::new);
         progress.reported_at = None;
     }
@@ -90,14 +85,14 @@ impl StallDetector {
             task,
             attempt: u32::MAX,
         };
-        let parts = self.lock();
+        let parts = self.0.lock();
         let mut attempts = parts.attempts.range(attempts);
         attempts.find_map(|(_, progress)| progress.overtaken.clone())
     }
 
     /// Returns the command that moves one stalled task, if there is one and another worker has room for it.
     pub(crate) fn plan(&self, round: &Round<'_>) -> Option<Command> {
-        let mut parts = self.lock();
+        let mut parts = self.0.lock();
         let is_due = |at: Instant| at.elapsed() >= STALL_SCAN_EVERY;
         if parts.scanned_at.is_none_or(is_due) {
             parts.scan(round);

@@ -4,9 +4,9 @@
 //! task's next lease begins a new trace.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use aureole_ledger::TaskId;
+use parking_lot::Mutex;
 
 use crate::limits::TRACES_MAX;
 
@@ -25,7 +25,7 @@ struct KnownTraces {
 impl TraceContexts {
     /// Stores a task's traceparent, and drops the oldest when there are too many.
     pub(crate) fn follow(&self, task: TaskId, traceparent: String) {
-        let mut known = self.lock();
+        let mut known = self.0.lock();
         if known.of.insert(task, traceparent).is_none() {
             known.order.push_back(task);
         }
@@ -38,12 +38,7 @@ impl TraceContexts {
 
     /// A task's traceparent, if it is known.
     pub(crate) fn of(&self, task: &TaskId) -> Option<String> {
-        self.lock().of.get(task).cloned()
-    }
-
-    // Nothing in here panics while it holds the lock.
-    fn lock(&self) -> MutexGuard<'_, KnownTraces> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().of.get(task).cloned()
     }
 }
 

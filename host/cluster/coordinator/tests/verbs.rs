@@ -29,7 +29,7 @@ async fn a_leadership_transfer_fails_if_the_successor_cannot_request_votes() {
     let address = |id: u64| group.seats[&id].address.to_string();
     for id in (1..=3).filter(|id| *id != successor) {
         let wire = (address(successor), address(id));
-        group.wires.0.lock().unwrap().insert(wire);
+        group.wires.0.lock().insert(wire);
     }
     let error = leader.transfer_leader(successor).await.unwrap_err();
     assert!(

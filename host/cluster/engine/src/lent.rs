@@ -31,10 +31,11 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::os::unix::fs::{FileExt as _, MetadataExt as _, OpenOptionsExt as _};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 
+use parking_lot::Mutex;
 use rustix::fs::{FallocateFlags, OFlags, fallocate};
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroize;
@@ -133,7 +134,7 @@ impl SharedMemory {
     /// Releases the pages, even if another process has the file open. If the file is sealed, they
     /// are released when the prover has finished reading. The file cannot be opened any more.
     pub(crate) fn clear(&self) {
-        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut file = self.file.lock();
         let Some(file) = file.take() else {
             return;
         };

@@ -6,10 +6,11 @@
 //! which keys the provers have in memory, for the scheduler.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tracing::Instrument as _;
@@ -176,7 +177,7 @@ impl Inner {
 
     /// Takes a live idle process: one that has the key, else the one with the fewest warm keys.
     fn pick(&self, key: Option<Key>) -> Option<WarmProcess> {
-        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut idle = self.idle.lock();
         idle.retain_mut(|warm| warm.process.is_alive());
         let has_key = |warm: &WarmProcess| key.is_some_and(|key| warm.keys.contains(&key));
         let best = idle
@@ -199,7 +200,7 @@ impl Inner {
     }
 
     fn give_back(&self, warm: WarmProcess) {
-        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut idle = self.idle.lock();
         let all = self.idle_key_bytes.load(Ordering::Relaxed);
         self.trim(
             &mut idle,
@@ -226,35 +227,31 @@ impl Inner {
 impl WarmKeyLoads {
     /// Creates the entry for a new process, and returns its number.
     fn begin(&self) -> u64 {
-        let mut list = self.lock();
+        let mut list = self.0.lock();
         let number = list.last_key_value().map_or(0, |(last, _)| last + 1);
         list.insert(number, Load::default());
         number
     }
 
     fn set(&self, number: u64, keys: Vec<Key>, bytes: u64) {
-        self.lock().insert(number, Load { keys, bytes });
+        self.0.lock().insert(number, Load { keys, bytes });
     }
 
     fn end(&self, number: u64) {
-        self.lock().remove(&number);
+        self.0.lock().remove(&number);
     }
 
     fn all(&self) -> BTreeSet<Key> {
-        let list = self.lock();
+        let list = self.0.lock();
         list.values().flat_map(|load| &load.keys).copied().collect()
     }
 
     fn bytes_of(&self, number: u64) -> u64 {
-        self.lock().get(&number).map_or(0, |load| load.bytes)
+        self.0.lock().get(&number).map_or(0, |load| load.bytes)
     }
 
     fn bytes(&self) -> u64 {
-        self.lock().values().map(|load| load.bytes).sum()
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<u64, Load>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().values().map(|load| load.bytes).sum()
     }
 }
 
@@ -323,11 +320,7 @@ impl Lease {
         let more = needed.saturating_sub(self.busy_bytes);
         self.busy_bytes += more;
         let busy = self.inner.busy_bytes.fetch_add(more, Ordering::Relaxed) + more;
-        let mut idle = self
-            .inner
-            .idle
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut idle = self.inner.idle.lock();
         self.inner
             .trim(&mut idle, memory_bytes.saturating_sub(busy));
     }

@@ -20,12 +20,13 @@ mod share;
 mod unsaved;
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_runtime::{Description, Limits};
 use aureole_store::{Digest, Secret, SharedBlobs};
 use aureole_telemetry::WorkerMeters;
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::child::Kind;

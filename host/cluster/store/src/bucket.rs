@@ -32,13 +32,14 @@ mod s3;
 
 use std::io;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use aureole_ledger::Digest;
 use bytes::{Bytes, BytesMut};
 use futures::TryStreamExt as _;
+use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use tokio::sync::OnceCell;
 

@@ -23,11 +23,12 @@ use std::fs::{self, DirBuilder, File};
 use std::io::{self, Read};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::SystemTime;
 
 use aureole_ledger::Digest;
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tokio::io::AsyncRead;
 
 use crate::durable::{self, TempFile};
@@ -242,15 +243,11 @@ impl Inner {
 
     /// The blob is on disk under its name when this returns.
     fn rename(&self, temp: TempFile, digest: &Digest) -> Result<(), DepotError> {
-        let (path, names) = (self.path(digest), self.names());
+        let (path, names) = (self.path(digest), self.names.lock());
         temp.rename(&path).map_err(failed("write", &path))?;
         // Other writers must not wait for this sync.
         drop(names);
         durable::sync_parent(&path).map_err(failed("sync", &path))
-    }
-
-    fn names(&self) -> MutexGuard<'_, ()> {
-        self.names.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns whether a blob exists and is undamaged. If so, its age is renewed, because a
@@ -268,7 +265,7 @@ impl Inner {
             Err(error) => return Err(error),
         }
         let touched = {
-            let _names = self.names();
+            let _names = self.names.lock();
             File::open(&path).and_then(|file| file.set_modified(SystemTime::now()).map(|()| file))
         };
         match touched {

@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, ToSocketAddrs as _};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use std::{io, thread};
 
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::limits::{LOOKUP_QUICK, LOOKUP_SLOW, LOOKUP_SLOW_SHOWN, NAMES_MAX};
@@ -30,14 +30,10 @@ struct LookupState {
     slow: Option<(Instant, Duration)>,
 }
 
-fn names() -> MutexGuard<'static, BTreeMap<String, HostName>> {
-    NAMES.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl HostName {
     /// Starts a look-up in the background, unless one is running.
     pub fn look_up(host: &str) -> Self {
-        let mut names = names();
+        let mut names = NAMES.lock();
         if names.len() >= NAMES_MAX && !names.contains_key(host) {
             names.pop_first();
         }
@@ -50,7 +46,7 @@ impl HostName {
 
     /// Returns the time of the slowest recent look-up, if any was slow.
     pub fn slow_lookup() -> Option<Duration> {
-        let names = names();
+        let names = NAMES.lock();
         let slow = names.values().filter_map(|name| name.0.borrow().slow);
         let recent = slow.filter(|(ended, _)| ended.elapsed() < LOOKUP_SLOW_SHOWN);
         recent.map(|(_, took)| took).max()

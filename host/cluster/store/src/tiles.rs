@@ -18,12 +18,12 @@ mod waiting;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use aureole_receipts::limits::TILE_WIDTH;
 use aureole_receipts::{
     Hash, Head, Leaf, Tile, TileBytes, TileReader, Tree, Writer, decode_bundle,
 };
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 pub use self::error::TileLogError;
@@ -124,7 +124,7 @@ impl TileLog {
 
     /// Notes what is wrong, or that nothing is. Says whether that is news.
     pub fn report(&self, by: Upkeep, trouble: Option<String>) -> bool {
-        let mut troubles = self.troubles();
+        let mut troubles = self.troubles.lock();
         match trouble {
             Some(trouble) => troubles.insert(by, trouble.clone()) != Some(trouble),
             None => troubles.remove(&by).is_some(),
@@ -133,37 +133,20 @@ impl TileLog {
 
     /// Returns what is wrong with the log on this disk, for people; `None` while all is well.
     pub fn trouble(&self) -> Option<String> {
-        let troubles = self.troubles();
+        let troubles = self.troubles.lock();
         let all: Vec<&str> = troubles.values().map(String::as_str).collect();
         (!all.is_empty()).then(|| all.join("; "))
     }
 
-    fn troubles(&self) -> MutexGuard<'_, BTreeMap<Upkeep, String>> {
-        self.troubles.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    // Nothing in here panics while it holds a lock.
-    fn edge(&self) -> MutexGuard<'_, Writer> {
-        self.edge.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn stored(&self) -> MutexGuard<'_, Writer> {
-        self.stored.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Replaces the edge, after its files were written.
     fn advance(&self, edge: &mut Writer, writer: Writer) {
-        *self.stored() = writer.clone();
+        *self.stored.lock() = writer.clone();
         *edge = writer;
-    }
-
-    fn waiting(&self) -> MutexGuard<'_, PendingLeaves> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Takes a leaf that was just applied. It is in memory until [`Self::settle`].
     pub fn append(&self, index: u64, leaf: Leaf) {
-        if self.waiting().push(index, leaf) {
+        if self.waiting.lock().push(index, leaf) {
             self.many.notify_one();
         }
     }
@@ -178,22 +161,22 @@ impl TileLog {
 
     /// Returns how many leaves wait for the disk.
     pub fn waiting_count(&self) -> usize {
-        self.waiting().count()
+        self.waiting.lock().count()
     }
 
     /// Returns how many leaves are on disk.
     pub fn size(&self) -> u64 {
-        self.stored().tree().size()
+        self.stored.lock().tree().size()
     }
 
     /// Returns size and root of what is on disk.
     pub fn head(&self) -> Head {
-        self.stored().tree().head()
+        self.stored.lock().tree().head()
     }
 
     /// Returns the root over the leaves that are on disk.
     pub fn root(&self) -> Hash {
-        self.stored().tree().root()
+        self.stored.lock().tree().root()
     }
 
     /// Writes the leaves that wait. They are on disk when it returns, with the number of leaves there.
@@ -202,20 +185,20 @@ impl TileLog {
     /// [`TileLogError::Behind`] if leaves before some of them are missing: those go on waiting, the
     /// others are on disk. [`TileLogError::Io`], and then nothing counts that did not before.
     pub fn settle(&self) -> Result<u64, TileLogError> {
-        let mut edge = self.edge();
+        let mut edge = self.edge.lock();
         let before = edge.tree().size();
-        let leaves = self.waiting().take(before);
+        let leaves = self.waiting.lock().take(before);
         if !leaves.is_empty() {
             let mut writer = edge.clone();
             let extended = self.extend(&mut writer, &leaves);
             if let Err(error) = extended.and_then(|()| self.commit(&edge, &writer)) {
-                self.waiting().put_back(before, leaves);
+                self.waiting.lock().put_back(before, leaves);
                 return Err(error);
             }
             self.advance(&mut edge, writer);
         }
         let have = edge.tree().size();
-        match self.waiting().first() {
+        match self.waiting.lock().first() {
             Some(needed) if needed > have => Err(TileLogError::Behind { have, needed }),
             _ => Ok(have),
         }
@@ -286,7 +269,7 @@ impl TileLog {
 
     /// Starts to take leaves from other members. One at a time: what two write would be the same.
     pub fn backfill(&self) -> Backfill<'_> {
-        let writer = self.stored().clone();
+        let writer = self.stored.lock().clone();
         Backfill {
             log: self,
             start: writer.tree().size(),
@@ -299,11 +282,11 @@ impl TileLog {
     /// # Errors
     /// [`TileLogError::Io`].
     pub fn reset(&self) -> Result<(), TileLogError> {
-        let mut edge = self.edge();
+        let mut edge = self.edge.lock();
         let empty = Writer::new();
         self.commit(&edge, &empty)?;
         self.advance(&mut edge, empty);
-        self.waiting().reach(0);
+        self.waiting.lock().reach(0);
         Ok(())
     }
 
@@ -330,7 +313,7 @@ impl TileLog {
         size: u64,
         sign: impl FnOnce(Option<String>) -> Result<Option<String>, E>,
     ) -> Result<Option<String>, E> {
-        let _one = self.signing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _one = self.signing.lock();
         let Some(note) = sign(self.checkpoint()?)? else {
             return Ok(None);
         };
@@ -354,7 +337,7 @@ impl TileReader for TileLog {
 
     fn read(&self, tile: &Tile) -> Result<Option<Vec<u8>>, TileLogError> {
         // Held during the read, because a commit replaces the file of a partial tile with a wider one.
-        let edge = self.edge();
+        let edge = self.edge.lock();
         if !tile.is_within(edge.tree().size()) {
             return Ok(None);
         }
@@ -437,7 +420,7 @@ impl Backfill<'_> {
                 expected: tree.root(),
             });
         }
-        let mut edge = self.log.edge();
+        let mut edge = self.log.edge.lock();
         let have = edge.tree().size();
         if have < self.start {
             let needed = self.start;
@@ -445,7 +428,7 @@ impl Backfill<'_> {
         }
         if have < found.size() {
             self.log.commit(&edge, &self.writer)?;
-            self.log.waiting().reach(self.writer.tree().size());
+            self.log.waiting.lock().reach(self.writer.tree().size());
             self.log.advance(&mut edge, self.writer);
         }
         Ok(())

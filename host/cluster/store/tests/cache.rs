@@ -7,11 +7,12 @@
     reason = "tests"
 )]
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use aureole_servers::Redis;
 use aureole_store::{Admission, Cache, CacheConfig, CacheError, RateLimit};
+use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream};
 
 /// More than a killed server takes to come back on a busy machine.
@@ -206,7 +207,7 @@ async fn after_a_fail_over_the_new_server_is_found_at_the_same_address() {
     let target = Arc::clone(&leads_to);
     tokio::spawn(async move {
         while let Ok((mut client, _)) = listener.accept().await {
-            let server = target.lock().unwrap().clone();
+            let server = target.lock().clone();
             tokio::spawn(async move {
                 let mut server = TcpStream::connect(server).await?;
                 tokio::io::copy_bidirectional(&mut client, &mut server).await
@@ -217,7 +218,7 @@ async fn after_a_fail_over_the_new_server_is_found_at_the_same_address() {
     let keep = Duration::from_secs(600);
     until(async || cache.put_document("a", b"old", keep).await).await;
 
-    *leads_to.lock().unwrap() = address(&new);
+    *leads_to.lock() = address(&new);
     old.command(&["REPLICAOF", "127.0.0.1", "1"]).unwrap();
     let limit = RateLimit {
         per_second: 1,

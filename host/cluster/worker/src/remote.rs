@@ -24,7 +24,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::io::Cursor;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -37,6 +37,7 @@ use aureole_store::{
 use aureole_telemetry::WorkerMeters;
 use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tokio::sync::{OwnedMutexGuard, Semaphore};
 use tokio::time::{Instant, sleep_until};
 
@@ -129,7 +130,7 @@ impl RemoteBlobs {
     /// Sets the preferred order: the leader, then the other members. The configured coordinators
     /// come last.
     pub fn prefer(&self, addresses: Vec<String>) {
-        self.inner.stores().preferred = addresses;
+        self.inner.stores.lock().preferred = addresses;
     }
 
     /// Bytes that the cache takes on the disk.
@@ -208,8 +209,7 @@ impl RemoteBlobs {
     /// Waits for a pull of the same blob.
     async fn turn(&self, digest: &Digest) -> OwnedMutexGuard<()> {
         let turn = {
-            let pulls = &self.inner.pulls;
-            let mut pulls = pulls.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut pulls = self.inner.pulls.lock();
             pulls.retain(|_, turn| turn.strong_count() > 0);
             let turn = pulls
                 .get(digest)
@@ -323,10 +323,6 @@ impl fmt::Debug for RemoteBlobs {
 // === impl Inner ===
 
 impl Inner {
-    fn stores(&self) -> std::sync::MutexGuard<'_, CoordinatorClients> {
-        self.stores.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn retry_budget(&self) -> RetryBudget {
         RetryBudget {
             patience: self.config.patience,
@@ -337,7 +333,7 @@ impl Inner {
 
     /// The coordinators in preferred order.
     fn in_order(&self) -> Vec<CoordinatorStore> {
-        let mut stores = self.stores();
+        let mut stores = self.stores.lock();
         let CoordinatorClients { preferred, made } = &mut *stores;
         let mut addresses: Vec<&String> = Vec::new();
         for address in preferred.iter().chain(&self.config.coordinators) {

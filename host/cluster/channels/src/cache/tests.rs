@@ -34,7 +34,7 @@ async fn member(id: u64, status: Status) -> SocketAddr {
 fn moved(stale: SocketAddr, current: SocketAddr) -> Channels {
     let next = Mutex::new(stale);
     Channels::new(Arc::new(move |_: &str| {
-        let address = std::mem::replace(&mut *lock(&next), current);
+        let address = std::mem::replace(&mut *next.lock(), current);
         let endpoint = Endpoint::from_shared(format!("http://{address}")).unwrap();
         Ok(endpoint.connect_lazy())
     }))
@@ -137,7 +137,7 @@ async fn a_request_that_is_dropped_or_runs_out_of_time_names_no_address() {
     let mut brief = tonic::Request::new(v1::HelloRequest::default());
     brief.set_timeout(Duration::from_millis(20));
     RaftClient::new(leader).hello(brief).await.unwrap_err();
-    assert!(lock(&channels.failed).is_empty());
+    assert!(channels.failed.lock().is_empty());
 
     // The port stays taken, and refuses connections.
     let closed = tokio::net::TcpSocket::new_v4().unwrap();
@@ -145,5 +145,5 @@ async fn a_request_that_is_dropped_or_runs_out_of_time_names_no_address() {
     let closed = closed.local_addr().unwrap();
     let channels = Channels::for_requests(moved(closed, closed).dial);
     call(&channels.to(NAME).unwrap(), LONG).await.unwrap();
-    assert!(lock(&channels.failed).contains_key(NAME));
+    assert!(channels.failed.lock().contains_key(NAME));
 }

@@ -5,13 +5,14 @@
 //! keys (`keys.rs`) go to all members.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
 use aureole_ledger::Digest;
 use aureole_store::{Depot, DepotError, Holder, HolderError, Incoming, Part, pull, pull_to_disk};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use recloser::{AsyncRecloser, Recloser};
 
 use super::limits::{BREAKER_CALLS, BREAKER_WAIT};
@@ -36,7 +37,7 @@ struct GuardedPeer {
 
 impl Breakers {
     fn of(&self, member: u64) -> AsyncRecloser {
-        let mut breakers = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut breakers = self.0.lock();
         let new = || {
             let breaker = Recloser::custom()
                 .error_rate(0.5)

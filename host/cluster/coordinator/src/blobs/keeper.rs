@@ -21,11 +21,12 @@ mod scrub;
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use aureole_ledger::{Digest, Millis, State, TaskId, TaskKind};
 use aureole_store::{Blobs, Bucket};
+use parking_lot::Mutex;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{Notify, broadcast, mpsc, watch};
 use tokio::task::JoinHandle;
@@ -386,12 +387,12 @@ impl Shared {
 
     fn damaged(&self) -> BTreeSet<Digest> {
         let damaged = self.damaged.lock();
-        damaged.unwrap_or_else(PoisonError::into_inner).clone()
+        damaged.clone()
     }
 
     /// Records whether a blob is damaged on this disk. Returns whether that is news.
     fn set_damaged(&self, digest: &Digest, is_damaged: bool) -> bool {
-        let mut damaged = self.damaged.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut damaged = self.damaged.lock();
         match is_damaged {
             true => damaged.insert(*digest),
             false => damaged.remove(digest),

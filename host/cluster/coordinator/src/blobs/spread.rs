@@ -1,10 +1,11 @@
 //! Writes blobs and keys to the disks of a majority.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use backon::{BackoffBuilder as _, ExponentialBuilder};
+use parking_lot::Mutex;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
@@ -29,7 +30,7 @@ pub(super) struct NoQuorum {
 
 impl PeerLimits {
     fn of(&self, member: u64) -> Arc<Semaphore> {
-        let mut lanes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut lanes = self.0.lock();
         let lane = lanes.entry(member);
         Arc::clone(lane.or_insert_with(|| Arc::new(Semaphore::new(PUTS_AT_ONCE))))
     }

@@ -3,7 +3,7 @@
 //! Each upload has a task that receives it like the stream of a `Put`, within the same limits.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::replica_uploads_server::{ReplicaUploads, ReplicaUploadsServer};
@@ -13,6 +13,7 @@ use aureole_store::{BLOB_BYTES_MAX, PART_BYTES};
 use bytes::Bytes;
 use futures::future::{BoxFuture, Shared};
 use futures::{FutureExt as _, Stream, stream};
+use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tonic::{Request, Response, Status};
@@ -68,7 +69,7 @@ impl UploadsService {
         let head = transfer::checked_head(part.head, BLOB_BYTES_MAX)?;
         let upload = match part.offset == 0 && !part.bytes.is_empty() {
             true => Some(self.find_or_begin(id, head)?),
-            false => locked(&self.open).get(&id).cloned(),
+            false => self.open.lock().get(&id).cloned(),
         };
         let received = match upload {
             Some(upload) => upload.append(part.offset, part.bytes).await?,
@@ -78,7 +79,7 @@ impl UploadsService {
     }
 
     fn find_or_begin(&self, id: [u8; 16], head: v1::BlobHead) -> Result<Arc<OpenUpload>, Status> {
-        let mut open = locked(&self.open);
+        let mut open = self.open.lock();
         if let Some(upload) = open.get(&id) {
             return Ok(Arc::clone(upload));
         }
@@ -94,7 +95,7 @@ impl UploadsService {
                 .gates
                 .store(head, body, &service.replicated, service.destination)
                 .await;
-            locked(&service.open).remove(&id);
+            service.open.lock().remove(&id);
             stored
         });
         let stored = task.map(|ended| {
@@ -143,7 +144,7 @@ impl OpenUpload {
             return Err(Status::invalid_argument(told));
         }
         if let Ok(room) = self.parts.reserve().await {
-            let mut received = locked(&self.received);
+            let mut received = self.received.lock();
             if offset == *received && length > 0 {
                 room.send(bytes);
                 *received += length;
@@ -176,8 +177,4 @@ fn messages(
             (arriving, left),
         )))
     })
-}
-
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -156,11 +156,11 @@ mod tests {
 
     #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-    use std::sync::Mutex;
     use std::sync::mpsc::{Receiver, Sender, channel};
     use std::time::Duration;
 
     use aureole_ledger::Reading;
+    use parking_lot::Mutex;
     use tokio::time::timeout;
 
     use super::*;
@@ -181,7 +181,7 @@ mod tests {
     impl Clock for Slow {
         fn read(&self) -> Reading {
             self.asked.send(()).unwrap();
-            self.may.lock().unwrap().recv().unwrap();
+            self.may.lock().recv().unwrap();
             self.clocks.read()
         }
     }

@@ -2,7 +2,9 @@
 
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
+use std::sync::{Arc, mpsc};
+
+use parking_lot::Mutex;
 
 use super::change::{Change, RawBytes};
 use super::entry::encode_entry;
@@ -34,11 +36,6 @@ pub(super) struct Writer {
     dir: PathBuf,
     journal: Journal,
     shared: Shared,
-}
-
-// Ignores poisoning, because the code that changes the contents does not panic.
-pub(super) fn locked(shared: &Shared) -> MutexGuard<'_, Contents> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 // === impl Contents ===
@@ -91,7 +88,7 @@ impl Writer {
         let encoded = entries.iter().map(encode_entry);
         let encoded: Vec<(u64, Vec<u8>)> = encoded.collect::<Result<_, _>>()?;
         let place = self.journal.append(&appended(&encoded)?)?;
-        let memory = &mut locked(&self.shared).memory;
+        let memory = &mut self.shared.lock().memory;
         for (entry, (_, bytes)) in entries.into_iter().zip(encoded) {
             memory.append(entry, bytes.len(), place);
         }
@@ -101,7 +98,7 @@ impl Writer {
     /// Writes another change. On disk when it returns.
     pub(super) fn change(&mut self, change: Change<'_>) -> Result<(), LogError> {
         self.journal.append(&change.encode()?)?;
-        let memory = &mut locked(&self.shared).memory;
+        let memory = &mut self.shared.lock().memory;
         match change {
             // `append` handles these.
             Change::Appended(_) => {}
@@ -123,7 +120,7 @@ impl Writer {
     /// Rewrites the file if dropped records take up most of it, or may have data of erased tasks.
     pub(super) fn shrink(&mut self) -> Result<(), LogError> {
         let (marks, found, cold) = {
-            let contents = locked(&self.shared);
+            let contents = self.shared.lock();
             let used = self.journal.used();
             let memory = &contents.memory;
             let is_mostly_dropped = used >= LOG_REWRITE_BYTES_MIN && used / 2 >= memory.bytes();
@@ -134,7 +131,7 @@ impl Writer {
         };
         // Done without the lock, so that readers are not blocked. No other thread changes it.
         let (journal, places) = rewritten(&self.dir, marks, found, cold)?;
-        let mut contents = locked(&self.shared);
+        let mut contents = self.shared.lock();
         contents.memory.moved(places);
         contents.file = Arc::clone(&journal.file);
         self.journal = journal;

@@ -3,8 +3,8 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use aureole_api::internal::v1;
@@ -13,6 +13,7 @@ use openraft::error::{Fatal, RPCError, StreamingError};
 use openraft::network::{RPCOption, RaftNetwork as _};
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 use openraft::{EntryPayload, Snapshot};
+use parking_lot::Mutex;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio::runtime::{Handle, RuntimeFlavor};
@@ -79,7 +80,7 @@ impl raft_server::Raft for Scripted {
     type AppendsStream = futures::stream::Empty<Result<v1::RaftReply, Status>>;
 
     async fn append(&self, _: Request<v1::RaftRequest>) -> Reply {
-        let answer = self.answers.lock().unwrap().pop_front();
+        let answer = self.answers.lock().pop_front();
         let Some(answer) = answer.unwrap_or(Some(Ok(AppendEntriesResponse::Success))) else {
             return std::future::pending().await;
         };
@@ -180,7 +181,7 @@ impl Connection {
     }
 
     fn script(&self, answer: Option<Answer>) {
-        self.scripted.answers.lock().unwrap().push_back(answer);
+        self.scripted.answers.lock().push_back(answer);
     }
 }
 

@@ -9,10 +9,11 @@
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::slice;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_ledger::{CircuitFacts, Completion, Digest};
+use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 use tokio::time::{Instant, timeout, timeout_at};
 use tracing::{Instrument as _, Span};
@@ -185,7 +186,7 @@ impl SharedVerifier {
 
     /// Adds proofs to those that wait, and starts their verification unless one runs.
     fn add(self: &Arc<Self>, circuit: Digest, waiting: Vec<PendingProof>) {
-        let mut circuits = self.lock();
+        let mut circuits = self.circuits.lock();
         let is_first = !circuits.contains_key(&circuit);
         circuits.entry(circuit).or_default().extend(waiting);
         drop(circuits);
@@ -225,7 +226,7 @@ impl SharedVerifier {
     }
 
     fn count(&self, circuit: &Digest) -> usize {
-        self.lock().get(circuit).map_or(0, Vec::len)
+        self.circuits.lock().get(circuit).map_or(0, Vec::len)
     }
 
     /// Takes the next batch once a proof is due, or enough proofs wait.
@@ -233,6 +234,7 @@ impl SharedVerifier {
         loop {
             let arrived = self.arrived.notified();
             let due = self
+                .circuits
                 .lock()
                 .get(circuit)
                 .filter(|all| all.len() < VERIFY_BATCH_ENOUGH)
@@ -247,7 +249,7 @@ impl SharedVerifier {
     /// Takes the next batch, oldest first. Proofs of disconnected workers and callers are dropped, because
     /// these send them again.
     fn next(&self, circuit: &Digest) -> Option<Vec<PendingProof>> {
-        let mut circuits = self.lock();
+        let mut circuits = self.circuits.lock();
         let waiting = circuits.get_mut(circuit)?;
         waiting.retain(|waiting| !waiting.answer.is_closed());
         if waiting.is_empty() {
@@ -261,11 +263,6 @@ impl SharedVerifier {
         });
         let count = fitting.count().max(1);
         Some(waiting.drain(..count).collect())
-    }
-
-    // Nothing panics while it holds the lock.
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<Digest, Vec<PendingProof>>> {
-        self.circuits.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Gives each proof of a batch its verdict. Returns how many proofs, its own included, waited just before that.
@@ -359,7 +356,7 @@ mod tests {
             _circuit: Digest,
             claims: &[Claim],
         ) -> Result<Vec<Verdict>, VerifyError> {
-            self.calls.lock().unwrap().push(claims.len());
+            self.calls.lock().push(claims.len());
             self.begun.notify_one();
             self.gate.acquire().await.unwrap().forget();
             let has = |proof: &[u8]| claims.iter().any(|claim| claim.proof == proof);
@@ -416,7 +413,7 @@ mod tests {
         verifier.gate.add_permits(1_000);
         let answers = join_all(calls).await;
         assert_eq!(first.await.unwrap().unwrap(), Verdict::Valid);
-        let sizes = verifier.calls.lock().unwrap().clone();
+        let sizes = verifier.calls.lock().clone();
         (answers, sizes)
     }
 
@@ -443,7 +440,7 @@ mod tests {
             waited.as_millis()
         });
         let waited = join_all(calls).await;
-        (waited, verifier.calls.lock().unwrap().clone())
+        (waited, verifier.calls.lock().clone())
     }
 
     #[tokio::test(start_paused = true)]

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use aureole_coordinator::blobs::{
@@ -25,6 +25,7 @@ use aureole_ledger::{
 };
 use aureole_receipts::SignerKey;
 use aureole_store::{Depot, DepotConfig, DepotError, InputVault, Probe};
+use parking_lot::Mutex;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
@@ -137,14 +138,11 @@ impl BlobCluster {
     /// Starts a member where it was, or at a new address.
     pub(crate) async fn start(&mut self, id: u64) {
         let dir = self.dir.path().join(id.to_string());
-        let known = self.addresses.lock().unwrap().get(&id).cloned();
+        let known = self.addresses.lock().get(&id).cloned();
         let listen = known.unwrap_or_else(|| aureole_servers::free_address().unwrap().to_string());
         let listener = TcpListener::bind(&listen).await.unwrap();
         let address = listener.local_addr().unwrap();
-        self.addresses
-            .lock()
-            .unwrap()
-            .insert(id, address.to_string());
+        self.addresses.lock().insert(id, address.to_string());
 
         let gauge = Arc::new(Gauge(AtomicU64::new(1 << 39)));
         let config = DepotConfig {
@@ -175,7 +173,7 @@ impl BlobCluster {
         .unwrap();
         let addresses = Arc::clone(&self.addresses);
         links.attach(move || {
-            let addresses = addresses.lock().unwrap().clone();
+            let addresses = addresses.lock().clone();
             Membership {
                 me: id,
                 voters: vec![addresses.keys().copied().collect()],

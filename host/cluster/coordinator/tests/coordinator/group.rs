@@ -5,8 +5,8 @@ use std::future::Future;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
@@ -18,6 +18,7 @@ use aureole_ledger::{Digest, Millis, Outcome, Priority, Reading, TaskId, TenantI
 use aureole_servers::free_address;
 use aureole_store::Depot;
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
 use tempfile::TempDir;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
@@ -84,7 +85,7 @@ pub(crate) struct Group {
 
 impl Wires {
     fn is_cut(&self, ends: &(String, String)) -> bool {
-        self.0.lock().unwrap().contains(ends)
+        self.0.lock().contains(ends)
     }
 }
 
@@ -283,7 +284,7 @@ impl Group {
     /// Cuts a member off from all others, both ways.
     pub(crate) fn isolate(&self, id: u64) {
         let me = self.seats[&id].address.to_string();
-        let mut cut = self.wires.0.lock().unwrap();
+        let mut cut = self.wires.0.lock();
         for other in self.seats.values().map(|seat| seat.address.to_string()) {
             if other != me {
                 cut.insert((me.clone(), other.clone()));
@@ -293,7 +294,7 @@ impl Group {
     }
 
     pub(crate) fn heal(&self) {
-        self.wires.0.lock().unwrap().clear();
+        self.wires.0.lock().clear();
     }
 
     /// Waits for a leader that a majority confirms, and returns it.

@@ -4,12 +4,13 @@ use std::fs::File;
 use std::io::{self, BufReader, Read};
 use std::os::fd::OwnedFd;
 use std::process;
+use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, SyncSender, TrySendError};
-use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
 
 use aureole_ir::Witness;
+use parking_lot::Mutex;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use zeroize::Zeroize;
 
@@ -54,12 +55,12 @@ impl Connection {
 
     /// Waits for the next request. The process exits when its standard input ends.
     pub(super) fn next(&mut self) -> Option<(Request, Blobs)> {
-        self.requests.lock().ok()?.recv().ok()
+        self.requests.lock().recv().ok()
     }
 
     /// Waits for the next request, for a limited time.
     pub(super) fn next_within(&mut self, limit: Duration) -> Option<(Request, Blobs)> {
-        self.requests.lock().ok()?.recv_timeout(limit).ok()
+        self.requests.lock().recv_timeout(limit).ok()
     }
 
     /// Sends a reply.

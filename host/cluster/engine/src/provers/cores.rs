@@ -4,9 +4,10 @@
 //! long proof takes the cores that become free, and gives them back when other tasks begin.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aureole_ledger::MemoryNeed;
+use parking_lot::Mutex;
 
 /// The cores and the memory that proofs share; clones share the proofs.
 #[derive(Clone, Debug)]
@@ -44,17 +45,13 @@ impl Cores {
     }
 
     pub(super) fn share(&self, claim: Claim) -> CoreShare {
-        let mut claims = self.lock();
+        let mut claims = self.claims.lock();
         let number = claims.last_key_value().map_or(0, |(last, _)| last + 1);
         claims.insert(number, claim);
         CoreShare {
             cores: self.clone(),
             number,
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Claim>> {
-        self.claims.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -73,7 +70,7 @@ impl CoreShare {
 
     /// Each proof has one thread. Then the proofs get one more in turn, as long as cores and memory are left.
     fn threads_of(&self, cores: u32) -> u32 {
-        let claims = self.cores.lock();
+        let claims = self.cores.claims.lock();
         let (mut cores, mut memory, mut own) = (cores, self.cores.memory_bytes, 1);
         for claim in claims.values() {
             cores = cores.saturating_sub(1);
@@ -100,7 +97,7 @@ impl CoreShare {
 
 impl Drop for CoreShare {
     fn drop(&mut self) {
-        self.cores.lock().remove(&self.number);
+        self.cores.claims.lock().remove(&self.number);
     }
 }
 

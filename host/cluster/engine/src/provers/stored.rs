@@ -1,10 +1,10 @@
 //! Finds the verifying keys that workers have stored in their reports on large circuits.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
 use aureole_ledger::limits::CIRCUIT_REPORT_BYTES_MAX;
 use aureole_store::Digest;
+use parking_lot::Mutex;
 use serde_json::Value;
 
 use super::{Inner, Provers};
@@ -17,11 +17,7 @@ impl Provers {
     /// Names a circuit's trusted key digest and its report in the depot. If the circuit is large and the report has its
     /// verifying key, later calls read that key instead of making it.
     pub fn expect_key(&self, circuit: Digest, key: Digest, report: Digest) {
-        let mut stored = self
-            .inner
-            .stored
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut stored = self.inner.stored.lock();
         stored.insert(circuit, [key, report]);
     }
 }
@@ -32,12 +28,7 @@ impl Inner {
         &self,
         circuit: &Digest,
     ) -> Result<Option<(Digest, Vec<u8>)>, Error> {
-        let named = self
-            .stored
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .get(circuit)
-            .copied();
+        let named = self.stored.lock().get(circuit).copied();
         let Some([key, report]) = named else {
             return Ok(None);
         };

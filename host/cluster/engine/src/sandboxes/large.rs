@@ -4,7 +4,6 @@
 //! each other, and the usual sandboxes keep their tight limits. A witness gets more only if its circuit has the cells
 //! to explain it. A recording's size is unknown, so it takes its memory only when it outgrows the usual limit.
 
-use std::sync::PoisonError;
 use std::time::Duration;
 
 use aureole_api::codes::plugin::{MEMORY_LIMIT, OUTPUT_LIMIT};
@@ -110,11 +109,7 @@ impl Sandboxes {
         if let Some(config) = config {
             let bytes = raised.room.bytes;
             raised.room.witness_bytes = advice_cells.saturating_mul(32).min(bytes / 2);
-            let mut kept = self
-                .inner
-                .large_pool
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner);
+            let mut kept = self.inner.large_pool.lock();
             kept.take_if(|kept| kept.0 != bytes);
             raised.pool = kept
                 .get_or_insert_with(|| (bytes, config.pool(None)))

@@ -1,8 +1,9 @@
 //! Limits the number of sandboxes that one component uses at the same time.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::error::Error;
@@ -38,7 +39,7 @@ impl Shares {
     }
 
     fn places(&self, component: Key) -> Arc<Semaphore> {
-        let mut table = self.places.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut table = self.places.lock();
         if let Some(places) = table.get(&component).and_then(Weak::upgrade) {
             return places;
         }
@@ -95,6 +96,6 @@ mod tests {
         for number in 0..100 {
             drop(shares.take(Key([number; 32])).await.unwrap());
         }
-        assert_eq!(shares.places.lock().unwrap().len(), 1);
+        assert_eq!(shares.places.lock().len(), 1);
     }
 }

@@ -2,10 +2,10 @@
 //! full disk does not compile a plugin again for each call.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use aureole_store::Digest;
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use crate::limits::UNSAVED_CODE_BYTES;
 
@@ -17,24 +17,19 @@ pub(super) struct Unsaved(Mutex<VecDeque<(Digest, Bytes)>>);
 
 impl Unsaved {
     pub(super) fn get(&self, component: &Digest) -> Option<Bytes> {
-        let kept = self.lock();
+        let kept = self.0.lock();
         let found = kept.iter().find(|(known, _)| known == component);
         found.map(|(_, code)| code.clone())
     }
 
     /// Keeps code, and drops the oldest above the limit.
     pub(super) fn put(&self, component: Digest, code: Bytes) {
-        let mut kept = self.lock();
+        let mut kept = self.0.lock();
         kept.push_front((component, code));
         let mut bytes = 0;
         kept.retain(|(_, code)| {
             bytes += code.len();
             bytes <= UNSAVED_CODE_BYTES
         });
-    }
-
-    // Nothing in here panics while it holds the lock.
-    fn lock(&self) -> MutexGuard<'_, VecDeque<(Digest, Bytes)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

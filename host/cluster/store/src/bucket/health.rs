@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use super::{Bucket, failed};
 use crate::depot::DepotError;
@@ -46,7 +47,7 @@ impl Requests {
         let has_failed = answer
             .as_ref()
             .is_err_and(|it| it.kind() != io::ErrorKind::NotFound);
-        let mut all = self.lock();
+        let mut all = self.0.lock();
         let counts = all.entry(operation).or_default();
         counts.total += 1;
         counts.failed += u64::from(has_failed);
@@ -56,11 +57,7 @@ impl Requests {
 
     /// Counts an answer that broke off after its request was counted.
     pub(super) fn count_break(&self, operation: &'static str) {
-        self.lock().entry(operation).or_default().failed += 1;
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<&'static str, RequestCounts>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().entry(operation).or_default().failed += 1;
     }
 }
 
@@ -70,7 +67,7 @@ impl Bucket {
     /// This process's requests, by operation.
     #[must_use]
     pub fn requests(&self) -> BTreeMap<&'static str, RequestCounts> {
-        self.inner.objects.requests().lock().clone()
+        self.inner.objects.requests().0.lock().clone()
     }
 
     /// Writes a small object for this member, and reads from it.

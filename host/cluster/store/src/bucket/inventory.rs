@@ -9,12 +9,12 @@
 //! later listing, so a decision that could lose data uses [`Bucket::surely_missing`].
 
 use std::collections::BTreeSet;
-use std::sync::{MutexGuard, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
 use async_trait::async_trait;
 use aureole_ledger::Digest;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use parking_lot::MutexGuard;
 
 use super::{BLOBS, Bucket, failed, key};
 use crate::blobs::{BlobStore, IsReferenced};
@@ -210,8 +210,7 @@ impl Bucket {
     }
 
     pub(super) fn inventory(&self) -> MutexGuard<'_, Inventory> {
-        let inventory = self.inner.inventory.lock();
-        inventory.unwrap_or_else(PoisonError::into_inner)
+        self.inner.inventory.lock()
     }
 
     pub(super) async fn delete(&self, digest: &Digest) -> Result<(), DepotError> {

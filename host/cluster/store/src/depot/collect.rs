@@ -195,7 +195,7 @@ impl Inner {
             return Ok(is_old(blob.put_at));
         }
         let path = self.path(&blob.digest);
-        let _names = self.names();
+        let _names = self.names.lock();
         let put_at = fs::metadata(&path).and_then(|metadata| metadata.modified());
         let removed = put_at.and_then(|put_at| match is_old(put_at) {
             true => fs::remove_file(&path).map(|()| true),
@@ -231,7 +231,7 @@ mod tests {
         }
         let synced = Cell::new(0);
         let sync = |path: &Path| {
-            assert!(depot.inner.names.try_lock().is_ok(), "a put would wait");
+            assert!(depot.inner.names.try_lock().is_some(), "a put would wait");
             synced.set(synced.get() + 1);
             durable::sync_parent(path)
         };

@@ -5,7 +5,7 @@
 //! part. In both cases the receiver checks the digest of the assembled blob.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
 use aureole_ledger::Digest;
@@ -42,7 +42,7 @@ impl Depot {
 
 impl Inner {
     fn range(&self, digest: &Digest, offset: u64, length: u64) -> Result<(u64, Bytes), DepotError> {
-        let checked = || self.checked.lock().unwrap_or_else(PoisonError::into_inner);
+        let checked = || self.checked.lock();
         let (file, total) = self.open_blob(digest)?;
         let mut file = BlobFile::new(file, total);
         if total <= SMALL_BLOB_BYTES_MAX && !checked().holds(digest) {

@@ -20,7 +20,7 @@ impl TileLog {
     /// [`TileLogError::Leaf`] and [`TileLogError::Root`] if some have rotted, and
     /// [`TileLogError::Io`].
     pub fn rebuild(&self, tree: &Tree) -> Result<(), TileLogError> {
-        let mut edge = self.edge();
+        let mut edge = self.edge.lock();
         // What was settled since the facts were read counts as well.
         let target = match edge.tree().size() > tree.size() {
             true => edge.tree().clone(),
@@ -30,7 +30,7 @@ impl TileLog {
         // The same once more, now that it is known to be right.
         let writer = self.walk(&target, |tiles| self.keep(tiles))?;
         self.commit(&edge, &writer)?;
-        self.waiting().reach(writer.tree().size());
+        self.waiting.lock().reach(writer.tree().size());
         self.advance(&mut edge, writer);
         Ok(())
     }
@@ -62,7 +62,7 @@ impl TileLog {
             }
         }
         let have = writer.tree().size();
-        for leaf in self.waiting().behind_of(have) {
+        for leaf in self.waiting.lock().behind_of(have) {
             if writer.tree().size() < needed {
                 take(&mut writer, &leaf)?;
             }

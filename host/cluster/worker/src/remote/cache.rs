@@ -6,11 +6,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use aureole_store::{BlobFile, Depot, DepotError, Digest, Incoming};
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use crate::limits::BLOCK_BYTES;
 
@@ -79,7 +79,7 @@ impl Cache {
     }
 
     pub(super) fn bytes(&self) -> u64 {
-        self.index().bytes
+        self.index.lock().bytes
     }
 
     /// The folder that receives blobs for [`Self::adopt`].
@@ -88,7 +88,7 @@ impl Cache {
     }
 
     pub(super) fn contains(&self, digest: &Digest) -> bool {
-        self.index().blobs.contains_key(digest)
+        self.index.lock().blobs.contains_key(digest)
     }
 
     /// Returns a blob after checking its digest; `None` if it is missing or damaged.
@@ -106,7 +106,7 @@ impl Cache {
         digest: &Digest,
         read: impl Future<Output = Result<T, DepotError>>,
     ) -> Result<Option<T>, DepotError> {
-        if !self.index().touch(digest) {
+        if !self.index.lock().touch(digest) {
             return Ok(None);
         }
         match read.await {
@@ -148,7 +148,7 @@ impl Cache {
             return;
         }
         let _adding = self.adding.lock().await;
-        if self.index().touch(digest) {
+        if self.index.lock().touch(digest) {
             return;
         }
         let kept = async {
@@ -156,7 +156,7 @@ impl Cache {
             store.await
         };
         match kept.await {
-            Ok(_) => self.index().insert(*digest, length),
+            Ok(_) => self.index.lock().insert(*digest, length),
             Err(error) => {
                 tracing::warn!(%digest, error = &error as &dyn std::error::Error,
                     "could not cache a blob");
@@ -165,14 +165,14 @@ impl Cache {
     }
 
     pub(super) async fn remove(&self, digest: &Digest) -> Result<bool, DepotError> {
-        self.index().remove(digest);
+        self.index.lock().remove(digest);
         self.depot.remove(digest).await
     }
 
     async fn make_room(&self, bytes: u64) -> Result<(), DepotError> {
         loop {
             let oldest = {
-                let index = self.index();
+                let index = self.index.lock();
                 if index.bytes.saturating_add(bytes) <= self.bytes_max {
                     return Ok(());
                 }
@@ -181,11 +181,6 @@ impl Cache {
             let Some(digest) = oldest else { return Ok(()) };
             self.remove(&digest).await?;
         }
-    }
-
-    // Nothing in here panics while it holds the lock.
-    fn index(&self) -> MutexGuard<'_, Index> {
-        self.index.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Reads and stores blobs at one coordinator, with a circuit breaker.
 
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::blobs_client::BlobsClient;
@@ -11,6 +11,7 @@ use aureole_api::transfer;
 use aureole_channels::Channel;
 use aureole_store::{DepotError, Digest, HolderError, IdleTimer, Part, Upload, unseen_time};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use recloser::{AsyncRecloser, Recloser};
 use tokio::time::{Instant, error::Elapsed, timeout};
 use tonic::{Code, Status};
@@ -137,10 +138,7 @@ impl CoordinatorStore {
     }
 
     pub(super) fn pace(&self) -> Pace {
-        self.pace
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .current()
+        self.pace.lock().current()
     }
 
     /// Reads as many bytes of a range as the link's rate allows at a time. `None` if there is no such blob.
@@ -164,7 +162,7 @@ impl CoordinatorStore {
         };
         let answer = self.call(timer.run(BLOB_SILENCE_MAX, read)).await;
         let bytes = answer.as_ref().map_or(0, |(_, bytes)| bytes.len() as u64);
-        let mut pace = self.pace.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pace = self.pace.lock();
         *pace = pace.current().after(bytes, began.elapsed());
         match answer {
             Ok((total, bytes)) => Ok(Some(Part { total, bytes })),

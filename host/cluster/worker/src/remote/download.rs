@@ -1,11 +1,12 @@
 //! Fetches the parts of one blob, and goes on where it stopped when a coordinator fails.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use aureole_store::{Digest, Holder, HolderError, Part};
 use backon::BackoffBuilder as _;
 use bytes::BytesMut;
+use parking_lot::Mutex;
 use tokio::sync::{OnceCell, OwnedSemaphorePermit};
 use tokio::time::{Instant, sleep};
 
@@ -32,13 +33,6 @@ pub(super) struct DownloadState {
 }
 
 impl Download {
-    fn outage(&self) -> MutexGuard<'_, Outage> {
-        self.shared
-            .outage
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Fetches the first bytes of a range, with retries.
     async fn next(
         &self,
@@ -48,7 +42,7 @@ impl Download {
     ) -> Result<Option<Part>, HolderError> {
         let mut waits = backoff().build();
         loop {
-            let outage = self.outage().clone();
+            let outage = self.shared.outage.lock().clone();
             if let Some((since, reason)) = outage
                 && since.elapsed() >= self.blobs.inner.config.patience
             {
@@ -57,11 +51,13 @@ impl Download {
             match self.ask_each(digest, offset, length).await {
                 Ok(None) => return Ok(None),
                 Ok(part) => {
-                    *self.outage() = None;
+                    *self.shared.outage.lock() = None;
                     return Ok(part);
                 }
                 Err(error) => {
-                    self.outage()
+                    self.shared
+                        .outage
+                        .lock()
                         .get_or_insert((Instant::now(), String::new()))
                         .1 = error.reason
                 }

@@ -1,12 +1,13 @@
 //! Records a new circuit, and decides from its estimate whether this attempt may make its keys.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::codes::circuit::COST;
 use aureole_api::internal::v1::Allowance;
 use aureole_store::Digest;
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use super::Context;
 use super::running::AttemptKey;
@@ -46,6 +47,7 @@ pub(super) async fn record(
     let sandboxes = context.sandboxes.up_to(allowed);
     let kept = context
         .recording
+        .0
         .lock()
         .take_if(|kept| kept.attempt.task == key.task);
     let recording = match kept {
@@ -112,14 +114,10 @@ pub(super) async fn record(
 impl KeptRecording {
     fn keep(&self, recording: Recording) {
         let (attempt, shared) = (recording.attempt, self.clone());
-        *self.lock() = Some(recording);
+        *self.0.lock() = Some(recording);
         tokio::spawn(async move {
             tokio::time::sleep(RECORDING_KEPT).await;
-            shared.lock().take_if(|kept| kept.attempt == attempt);
+            shared.0.lock().take_if(|kept| kept.attempt == attempt);
         });
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<Recording>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

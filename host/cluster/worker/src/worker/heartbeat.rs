@@ -179,10 +179,11 @@ mod tests {
     //! Tests that stopping does not wait for a DNS look-up.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-    use std::sync::{Mutex, mpsc};
+    use std::sync::mpsc;
     use std::time::Duration;
 
     use aureole_store::Depot;
+    use parking_lot::Mutex;
     use tokio::task::spawn_blocking;
     use tonic::transport::Channel;
 
@@ -201,7 +202,7 @@ mod tests {
             let (begun, answer) = (begun.clone(), Arc::clone(&answer));
             spawn_blocking(move || {
                 let _ = begun.send(());
-                let _ = answer.lock().unwrap().recv();
+                let _ = answer.lock().recv();
             });
             Err(DialError {
                 address: address.to_owned(),

@@ -1,12 +1,11 @@
 //! The ceremonies' parameters that come with a lease. A worker fetches only the file that its circuit needs.
 
-use std::sync::{Mutex, PoisonError};
-
 use aureole_api::{ceremony, internal::v1};
 use aureole_ir::{Backend, Circuit};
 use aureole_ledger::CeremonyParams;
 use aureole_ledger::codes::CEREMONY_MISSING;
 use aureole_store::Digest;
+use parking_lot::Mutex;
 
 use crate::{Error, Provers, together};
 
@@ -68,17 +67,13 @@ impl Offer {
             .min_by_key(|file| file.k);
         if let Some(digest) = file.and_then(|file| Digest::from_slice(&file.digest)) {
             let fetched = provers.fetch_ceremony(name, &digest).await;
-            *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = fetched.err();
+            *self.failure.lock() = fetched.err();
         }
     }
 
     /// Parameters that are missing after a failed fetch are this worker's fault, not the circuit's.
     pub(super) fn blame(&self, error: Error) -> Error {
-        let failure = self
-            .failure
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .take();
+        let failure = self.failure.lock().take();
         failure.filter(|_| is_missing(&error)).unwrap_or(error)
     }
 }

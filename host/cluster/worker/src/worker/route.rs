@@ -10,10 +10,11 @@
 //! tasks report a problem with the leader, with the new leader's name if a refusal contained one.
 //! Then the join loop searches for the leader, and all others wait for it.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::leader::{LeaderSearch, Redirect};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 /// The coordinator that accepted this worker.
@@ -58,7 +59,7 @@ impl Route {
     /// Stores the coordinator that accepted this worker.
     pub(super) fn follow(&self, address: &str) -> Leader {
         self.search.follow(address);
-        let mut newest = self.newest.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut newest = self.newest.lock();
         let leader = Leader {
             address: address.into(),
             reign: newest.as_ref().map_or(0, |newest| newest.reign) + 1,
@@ -83,7 +84,7 @@ impl Route {
 
     /// The address of the last known leader, while the worker looks for the next one.
     pub(super) fn lost_leader(&self) -> Option<String> {
-        let newest = self.newest.lock().unwrap_or_else(PoisonError::into_inner);
+        let newest = self.newest.lock();
         let lost = newest.as_ref().filter(|_| self.leader().is_none())?;
         Some(lost.address.to_string())
     }

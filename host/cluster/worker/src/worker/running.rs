@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::internal::v1;
 use aureole_store::TaskId;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::Stage;
@@ -93,7 +94,7 @@ impl Running {
         lease: Duration,
         slots: u32,
     ) -> Option<Guard> {
-        let mut table = self.lock();
+        let mut table = self.table.lock();
         let working = table.attempts.values().filter(|entry| entry.works).count();
         let full = working >= usize::try_from(slots).unwrap_or(usize::MAX);
         if table.refusing || full || table.attempts.contains_key(&key) {
@@ -117,52 +118,52 @@ impl Running {
     /// Ends an attempt from outside, if it runs. Its slot is free at once: the next lease may
     /// arrive right after a cancel.
     pub(super) fn end(&self, key: &AttemptKey, ended: Ended) {
-        if let Some(entry) = self.lock().attempts.get_mut(key) {
+        if let Some(entry) = self.table.lock().attempts.get_mut(key) {
             entry.end(ended);
         }
     }
 
     /// Frees an attempt's slot. It still reports its stage.
     pub(super) fn free_slot(&self, key: &AttemptKey) {
-        if let Some(entry) = self.lock().attempts.get_mut(key) {
+        if let Some(entry) = self.table.lock().attempts.get_mut(key) {
             entry.works = false;
         }
     }
 
     /// Ends all attempts from outside.
     pub(super) fn end_all(&self, ended: Ended) {
-        for entry in self.lock().attempts.values_mut() {
+        for entry in self.table.lock().attempts.values_mut() {
             entry.end(ended);
         }
     }
 
     /// Refuses all new attempts from now on.
     pub(super) fn refuse_new(&self) {
-        self.lock().refusing = true;
+        self.table.lock().refusing = true;
     }
 
     /// Whether new attempts are refused.
     pub(super) fn is_refusing(&self) -> bool {
-        self.lock().refusing
+        self.table.lock().refusing
     }
 
     pub(super) fn contains(&self, key: &AttemptKey) -> bool {
-        self.lock().attempts.contains_key(key)
+        self.table.lock().attempts.contains_key(key)
     }
 
     pub(super) fn keys(&self) -> Vec<AttemptKey> {
-        self.lock().attempts.keys().copied().collect()
+        self.table.lock().attempts.keys().copied().collect()
     }
 
     pub(super) fn set_stage(&self, key: &AttemptKey, stage: Stage) {
-        if let Some(entry) = self.lock().attempts.get_mut(key) {
+        if let Some(entry) = self.table.lock().attempts.get_mut(key) {
             entry.stage = Some(stage);
         }
     }
 
     /// Visits the stage of each working attempt. No attempt reaches its next stage meanwhile.
     pub(super) fn each_stage(&self, visit: impl Fn(&AttemptKey, Stage)) {
-        for (key, entry) in &self.lock().attempts {
+        for (key, entry) in &self.table.lock().attempts {
             if let Some(stage) = entry.stage {
                 visit(key, stage);
             }
@@ -171,14 +172,16 @@ impl Running {
 
     /// Time between heartbeats: a third of the shortest lease, so that two may be lost.
     pub(super) fn heartbeat(&self) -> Duration {
-        let shortest = self.lock().attempts.values().map(|entry| entry.lease).min();
+        let shortest = self
+            .table
+            .lock()
+            .attempts
+            .values()
+            .map(|entry| entry.lease)
+            .min();
         shortest.map_or(HEARTBEAT, |lease| {
             (lease / 3).clamp(HEARTBEAT_MIN, HEARTBEAT)
         })
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Table> {
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -207,7 +210,7 @@ impl Guard {
     /// Frees the slot before the result is reported. The leader may react with the next lease,
     /// which can arrive before its reply to the report.
     pub(super) fn end_work(&self) {
-        if let Some(entry) = self.running.lock().attempts.get_mut(&self.key) {
+        if let Some(entry) = self.running.table.lock().attempts.get_mut(&self.key) {
             (entry.works, entry.stage) = (false, None);
         }
     }
@@ -225,7 +228,7 @@ impl Guard {
 
 impl Drop for Guard {
     fn drop(&mut self) {
-        self.running.lock().attempts.remove(&self.key);
+        self.running.table.lock().attempts.remove(&self.key);
     }
 }
 

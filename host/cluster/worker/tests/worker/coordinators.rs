@@ -3,7 +3,7 @@
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -11,6 +11,7 @@ use aureole_api::internal::v1::workers_server::{Workers, WorkersServer};
 use aureole_api::internal::v1::{self, assignment};
 use aureole_api::leader::Redirect;
 use aureole_worker::DialError;
+use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::sync::{mpsc, watch};
@@ -74,7 +75,7 @@ impl Drop for State {
 }
 
 fn stop(runtime: &Mutex<Option<Runtime>>) {
-    if let Some(runtime) = runtime.lock().unwrap().take() {
+    if let Some(runtime) = runtime.lock().take() {
         runtime.shutdown_background();
     }
 }
@@ -148,7 +149,7 @@ impl Coordinators {
 
     /// Answers heartbeats from now on with a lost attempt.
     pub fn lose(&self, attempt: v1::AttemptId) {
-        self.state.lost.lock().unwrap().push(attempt);
+        self.state.lost.lock().push(attempt);
     }
 
     /// Answers each completion from now on with a request for a proof by stock halo2.
@@ -169,7 +170,7 @@ impl Coordinators {
 
     /// Refuses everything from now on, and says who leads. The stream stays.
     pub fn refuse(&self, leader: Option<SocketAddr>, members: &[SocketAddr]) {
-        *self.state.elsewhere.lock().unwrap() = Some(Redirect {
+        *self.state.elsewhere.lock() = Some(Redirect {
             leader: leader.map(|address| address.to_string()),
             coordinators: members.iter().map(ToString::to_string).collect(),
         });
@@ -177,7 +178,7 @@ impl Coordinators {
 
     /// Names the members in answers to heartbeats.
     pub fn name_members(&self, members: &[SocketAddr]) {
-        *self.state.members.lock().unwrap() = members.iter().map(ToString::to_string).collect();
+        *self.state.members.lock() = members.iter().map(ToString::to_string).collect();
     }
 
     /// Waits until a heartbeat has announced warm circuits. A worker announces a change once, and that
@@ -206,7 +207,7 @@ impl Coordinators {
 
     /// Turns some Joins away.
     pub fn know_a_namesake(&self, times: u32) {
-        *self.state.namesakes.lock().unwrap() = times;
+        *self.state.namesakes.lock() = times;
     }
 
     /// Ends the server and all its connections, as a kill would.
@@ -216,22 +217,22 @@ impl Coordinators {
 
     /// Ends the worker's stream.
     pub fn hang_up(&self) {
-        self.state.stream.lock().unwrap().take();
+        self.state.stream.lock().take();
     }
 
     /// Refuses some completions and failures with a status that passes.
     pub fn be_unavailable(&self, times: u32) {
-        *self.state.unavailable.lock().unwrap() = times;
+        *self.state.unavailable.lock() = times;
     }
 
     /// Whether the next completion or failure is taken.
     pub fn is_available(&self) -> bool {
-        *self.state.unavailable.lock().unwrap() == 0
+        *self.state.unavailable.lock() == 0
     }
 
     /// Refuses a completion or failure, if some are still to be refused.
     fn take_report(&self) -> Result<(), Status> {
-        let mut unavailable = self.state.unavailable.lock().unwrap();
+        let mut unavailable = self.state.unavailable.lock();
         if *unavailable > 0 {
             *unavailable -= 1;
             return Err(Status::unavailable("the leader has moved"));
@@ -244,7 +245,6 @@ impl Coordinators {
             .state
             .stream
             .lock()
-            .unwrap()
             .clone()
             .expect("a worker has joined");
         stream
@@ -381,7 +381,7 @@ impl Service {
     fn lead(&self) -> Result<Coordinators, Status> {
         let gone = || Status::unavailable("the test is over");
         let state = self.0.upgrade().ok_or_else(gone)?;
-        let elsewhere = state.elsewhere.lock().unwrap().clone();
+        let elsewhere = state.elsewhere.lock().clone();
         match elsewhere {
             Some(redirect) => Err(redirect.into_status()),
             None => Ok(Coordinators { state }),
@@ -399,7 +399,7 @@ impl Workers for Service {
     ) -> Result<Response<Self::JoinStream>, Status> {
         let this = self.lead()?;
         {
-            let mut namesakes = this.state.namesakes.lock().unwrap();
+            let mut namesakes = this.state.namesakes.lock();
             if *namesakes > 0 {
                 *namesakes -= 1;
                 return Err(Status::already_exists(
@@ -408,7 +408,7 @@ impl Workers for Service {
             }
         }
         let (stream, assignments) = mpsc::channel(8);
-        *this.state.stream.lock().unwrap() = Some(stream);
+        *this.state.stream.lock() = Some(stream);
         this.hear(Said::Join(request.into_inner()));
         this.released().await;
         Ok(Response::new(ReceiverStream::new(assignments)))
@@ -429,8 +429,8 @@ impl Workers for Service {
             this.state.warm.send_replace(warm.circuits.clone());
         }
         this.hear(Said::Heartbeat(beat));
-        let lost = this.state.lost.lock().unwrap().clone();
-        let coordinators = this.state.members.lock().unwrap().clone();
+        let lost = this.state.lost.lock().clone();
+        let coordinators = this.state.members.lock().clone();
         Ok(Response::new(v1::HeartbeatReply {
             lost,
             coordinators,

@@ -1,12 +1,13 @@
 //! A proof that ends while the coordinators have no majority.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use aureole_api::internal::v1::complete_request::Result as Outcome;
 use aureole_store::{BlobSource, Blobs, Depot, DepotError, Digest};
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use crate::coordinators::Coordinators;
 use crate::fixture::{Fixture, upload};
@@ -23,7 +24,7 @@ struct Lonely {
 impl Blobs for Lonely {
     async fn put(&self, bytes: Bytes) -> Result<Digest, DepotError> {
         {
-            let mut refusals = self.refusals.lock().unwrap();
+            let mut refusals = self.refusals.lock();
             if *refusals > 0 {
                 *refusals -= 1;
                 return Err(DepotError::NoMajority {
@@ -77,9 +78,9 @@ async fn a_proof_outlives_the_time_without_a_majority() {
         component,
     };
     let inspected = scene.inspect().await;
-    *depot.refusals.lock().unwrap() = 3;
+    *depot.refusals.lock() = 3;
     scene.prove_more(1, "{}", &inspected).await;
     let done = scene.heard.completion().await;
     assert!(matches!(done.result, Some(Outcome::Proved(_))));
-    assert_eq!(*depot.refusals.lock().unwrap(), 0);
+    assert_eq!(*depot.refusals.lock(), 0);
 }

@@ -1,9 +1,10 @@
 //! Finds out whether this member could work as the leader, and puts its report together.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
 use super::outcomes::Outcomes;
@@ -68,7 +69,7 @@ impl MemberHealth {
 
     /// Returns what this member tells the others.
     pub(crate) fn report(&self) -> Report {
-        let mut report = self.published().report.clone();
+        let mut report = self.published.lock().report.clone();
         report.speed = self.speeds.report();
         report.standing.hears = self.speeds.others().len();
         report.standing.lacks = self.upkeep.get().and_then(|upkeep| upkeep.borrow().lacks());
@@ -81,17 +82,11 @@ impl MemberHealth {
 
     /// Returns what the check `leader` says.
     pub(crate) fn verdict(&self) -> Option<LeaderVerdict> {
-        self.published().verdict
+        self.published.lock().verdict
     }
 
     pub(in crate::leadership) fn publish(&self, report: Report, verdict: Option<LeaderVerdict>) {
-        *self.published() = Published { report, verdict };
-    }
-
-    fn published(&self) -> MutexGuard<'_, Published> {
-        self.published
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        *self.published.lock() = Published { report, verdict };
     }
 
     pub(in crate::leadership) fn end_round(&self, is_blocked: bool) {
@@ -122,13 +117,7 @@ impl MemberHealth {
 
     /// Returns for how long no verifier could be started.
     pub(crate) fn verifier_down(&self) -> Option<Duration> {
-        self.verifier().map(|since| since.elapsed())
-    }
-
-    fn verifier(&self) -> MutexGuard<'_, Option<Instant>> {
-        self.verifier_down
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.verifier_down.lock().map(|since| since.elapsed())
     }
 
     /// Returns whether a verifier can be started. If not, it is tried again in the background until it starts.
@@ -139,7 +128,7 @@ impl MemberHealth {
         let Err(VerifyError { reason }) = verifier.check().await else {
             return true;
         };
-        let mut down = self.verifier();
+        let mut down = self.verifier_down.lock();
         if down.is_none() {
             *down = Some(Instant::now());
             tracing::error!(reason, "{}", HealthFault::Verifier);
@@ -154,7 +143,7 @@ impl MemberHealth {
             sleep(ROUND).await;
             if verifier.check().await.is_ok() {
                 tracing::info!("the verifier starts again");
-                *self.verifier() = None;
+                *self.verifier_down.lock() = None;
                 return;
             }
         }

@@ -1,9 +1,10 @@
 //! Times the leader's work, and counts its callers' calls.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::leadership::evidence::{Activity, CallerKind, Tally};
@@ -50,15 +51,11 @@ fn count(round: &mut Activity, kind: Trouble, counter: impl FnOnce(&mut Tally) -
 // === impl Outcomes ===
 
 impl Outcomes {
-    fn lock(&self) -> MutexGuard<'_, OutcomeState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Begins a piece of work that moves so many bytes.
     pub(crate) fn begin(&self, kind: Trouble, bytes: u32) -> Work {
         let allowed = WORK_LATE + Duration::from_secs(1) * bytes / WORK_BYTES_A_SECOND;
         let due = Instant::now() + allowed;
-        let mut state = self.lock();
+        let mut state = self.0.lock();
         state.begun += 1;
         let number = state.begun;
         state.running.insert((due, number), kind);
@@ -74,17 +71,17 @@ impl Outcomes {
 
     /// Counts a successful call.
     pub(crate) fn note_served(&self, kind: CallerKind) {
-        self.lock().round.served.count(kind);
+        self.0.lock().round.served.count(kind);
     }
 
     /// Counts a call which says that its sender cannot reach the leader.
     pub(crate) fn note_complaint(&self, kind: CallerKind) {
-        self.lock().round.complaints.count(kind);
+        self.0.lock().round.complaints.count(kind);
     }
 
     /// Ends a round, and returns what happened in it.
     pub(in crate::leadership) fn take(&self) -> Activity {
-        let mut state = self.lock();
+        let mut state = self.0.lock();
         let mut round = std::mem::take(&mut state.round);
         // Work that hangs must count before it ends, which may be a minute later.
         for (_, kind) in state.running.range(..(Instant::now(), 0)) {
@@ -104,14 +101,14 @@ impl Work {
 
     /// Notes that a large request has arrived whole. Its bytes show that the leader's line is busy, and not broken.
     pub fn note_arrived(&self) {
-        let round = &mut self.outcomes.lock().round;
+        let round = &mut self.outcomes.0.lock().round;
         round.bytes = round.bytes.saturating_add(self.bytes.into());
     }
 }
 
 impl Drop for Work {
     fn drop(&mut self) {
-        let mut state = self.outcomes.lock();
+        let mut state = self.outcomes.0.lock();
         state.running.remove(&(self.due, self.number));
         let round = &mut state.round;
         match self.has_failed || self.due < Instant::now() {

@@ -4,10 +4,11 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_store::HostName;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::leadership::limits::{
@@ -65,13 +66,9 @@ impl fmt::Display for SlowPart {
 }
 
 impl Speeds {
-    fn lock(&self) -> MutexGuard<'_, SpeedState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Records how long a part of this member has just taken.
     pub fn record(&self, part: TimedPart, took: Duration) {
-        let mut state = self.lock();
+        let mut state = self.0.lock();
         let times = state.own.entry(part).or_default();
         match times.back_mut() {
             Some((at, longest)) if at.elapsed() < ROUND => *longest = took.max(*longest),
@@ -85,15 +82,15 @@ impl Speeds {
     /// Times a sync. It counts in every second that it lasts, so that a very slow one shows before it ends.
     pub fn test_disk(&self, sync: impl FnOnce()) {
         let began = Instant::now();
-        self.lock().disk_test = Some(began);
+        self.0.lock().disk_test = Some(began);
         sync();
-        self.lock().disk_test = None;
+        self.0.lock().disk_test = None;
         self.record(TimedPart::Disk, began.elapsed());
     }
 
     /// Returns this member's report.
     pub(super) fn report(&self) -> SpeedReport {
-        let running = self.lock().disk_test.map(|began| began.elapsed());
+        let running = self.0.lock().disk_test.map(|began| began.elapsed());
         if let Some(took) = running.filter(|took| *took >= SLOW_STEP) {
             self.record(TimedPart::Disk, took);
         }
@@ -101,7 +98,7 @@ impl Speeds {
         report
             .slow
             .extend(HostName::slow_lookup().map(|took| (TimedPart::Names, took)));
-        for (&part, times) in &self.lock().own {
+        for (&part, times) in &self.0.lock().own {
             let recent = times.iter().filter(|(at, _)| at.elapsed() < SLOW_WINDOW);
             let mut recent = Vec::from_iter(recent.map(|(_, took)| *took));
             recent.sort_unstable_by_key(|took| Reverse(*took));
@@ -122,7 +119,7 @@ impl Speeds {
 
     /// Returns the newest time of each part.
     pub(super) fn latest(&self) -> PartTimes {
-        let state = self.lock();
+        let state = self.0.lock();
         let latest = state.own.iter().filter_map(|(&part, times)| {
             let recent = times.iter().filter(|(at, _)| at.elapsed() < LATEST_WINDOW);
             let longest = recent.chain(times.back()).map(|(_, took)| *took).max()?;
@@ -152,7 +149,7 @@ impl Speeds {
     pub fn log_slow_parts(&self, member: Option<u64>) {
         let slow = self.slow_parts(member);
         let logged = std::mem::replace(
-            &mut self.lock().logged,
+            &mut self.0.lock().logged,
             slow.iter().map(|it| it.part).collect(),
         );
         // A slow look-up has its own line, with the name.
@@ -167,12 +164,12 @@ impl Speeds {
     /// Keeps another member's report.
     pub(in crate::leadership) fn hear(&self, member: u64, report: Report) {
         let at = Instant::now();
-        self.lock().others.insert(member, Heard { at, report });
+        self.0.lock().others.insert(member, Heard { at, report });
     }
 
     /// Returns the other members' recent reports.
     pub(in crate::leadership) fn others(&self) -> BTreeMap<u64, Heard> {
-        let others = &mut self.lock().others;
+        let others = &mut self.0.lock().others;
         others.retain(|_, heard| heard.at.elapsed() < REPORT_VALID);
         others.clone()
     }
