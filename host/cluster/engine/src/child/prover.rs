@@ -24,7 +24,7 @@ use serde_json::json;
 pub(super) use self::errors::{malformed, refusal};
 use super::key_makers::KeyMakers;
 use super::loaded::{Loaded, PartialCircuit};
-use super::lru::LruCache;
+use super::lru::BoundedCache;
 use super::pools::{thread_pool, with_share_of_cores};
 use super::process::{Connection, forget_peak, peak_bytes, wipe_witness};
 use super::witness::{both_phases, judge, receive, receive_all, unsatisfied_reply};
@@ -39,7 +39,7 @@ use crate::together;
 pub(super) struct Prover {
     backends: Arc<Backends>,
     settings: Settings,
-    circuits: LruCache<Arc<Loaded>>,
+    circuits: BoundedCache<Arc<Loaded>>,
     arriving: PartialCircuit,
     /// The threads of the last request. There is no global pool: with a process for each core, idle
     /// threads would grow with the square of the cores.
@@ -58,6 +58,7 @@ pub(super) struct Settings {
     pub(super) table_bytes: u64,
     pub(super) shared_key_bytes: u64,
     pub(super) verifies_only: bool,
+    pub(super) prepares_next: bool,
 }
 
 /// The prover's activity when an error occurred.
@@ -79,7 +80,7 @@ impl Prover {
         Self {
             backends: Arc::new(backends),
             settings,
-            circuits: LruCache::new(LOADED_CIRCUITS_MAX, circuit_bytes),
+            circuits: BoundedCache::new(LOADED_CIRCUITS_MAX, circuit_bytes),
             arriving: PartialCircuit::default(),
             pool: None,
             key_makers: KeyMakers::default(),
@@ -580,7 +581,7 @@ impl Service for Prover {
     }
 
     fn has_idle_work(&self) -> bool {
-        self.proved.is_some()
+        self.settings.prepares_next && self.proved.is_some()
     }
 
     /// Prepares the next proof of the last circuit, if its keys are still in memory.

@@ -13,7 +13,7 @@ use aureole_runtime::{
     Trusted,
 };
 
-use super::lru::LruCache;
+use super::lru::BoundedCache;
 use super::process::{Connection, wipe, wipe_witness};
 use super::regions::largest;
 use super::{Service, foreign, micros, plain, take};
@@ -31,7 +31,7 @@ pub(super) struct Plugins {
     show_panics: bool,
     /// The lines to show of the current request.
     printed: Vec<String>,
-    loaded: LruCache<Loaded>,
+    loaded: BoundedCache<Loaded>,
 }
 
 struct Loaded {
@@ -60,7 +60,7 @@ impl Plugins {
             code,
             show_panics,
             printed: Vec::new(),
-            loaded: LruCache::new(LOADED_PLUGINS_MAX, LOADED_PLUGINS_BYTES),
+            loaded: BoundedCache::new(LOADED_PLUGINS_MAX, LOADED_PLUGINS_BYTES),
         })
     }
 

@@ -4,12 +4,13 @@
 //! memory; after a restart it is the order of storing. If the cache cannot store a blob, the worker
 //! continues without it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
 use aureole_store::{BlobFile, Depot, DepotError, Digest, Incoming};
 use bytes::Bytes;
+use lru::LruCache;
 use parking_lot::Mutex;
 
 use crate::limits::BLOCK_BYTES;
@@ -24,19 +25,11 @@ pub(super) struct Cache {
     adding: tokio::sync::Mutex<()>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Index {
-    blobs: BTreeMap<Digest, Entry>,
-    /// The blobs by last use, oldest first.
-    order: BTreeMap<u64, Digest>,
+    /// The space that each blob takes.
+    blobs: LruCache<Digest, u64>,
     bytes: u64,
-    uses: u64,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Entry {
-    bytes: u64,
-    used: u64,
 }
 
 /// The space that a file of this length takes.
@@ -54,7 +47,10 @@ impl Cache {
         let depot = opened.map_err(|_| DepotError::Stopped)??;
         let mut found = depot.list().await?;
         found.sort_by_key(|blob| (blob.put_at, blob.digest));
-        let mut index = Index::default();
+        let mut index = Index {
+            blobs: LruCache::unbounded(),
+            bytes: 0,
+        };
         let mut bytes: u64 = found.iter().map(|blob| on_disk(blob.bytes)).sum();
         let mut evicted = BTreeSet::new();
         for blob in found {
@@ -88,7 +84,7 @@ impl Cache {
     }
 
     pub(super) fn contains(&self, digest: &Digest) -> bool {
-        self.index.lock().blobs.contains_key(digest)
+        self.index.lock().blobs.contains(digest)
     }
 
     /// Returns a blob after checking its digest; `None` if it is missing or damaged.
@@ -176,7 +172,7 @@ impl Cache {
                 if index.bytes.saturating_add(bytes) <= self.bytes_max {
                     return Ok(());
                 }
-                index.order.first_key_value().map(|(_, digest)| *digest)
+                index.blobs.peek_lru().map(|(digest, _)| *digest)
             };
             let Some(digest) = oldest else { return Ok(()) };
             self.remove(&digest).await?;
@@ -188,27 +184,16 @@ impl Cache {
 
 impl Index {
     fn insert(&mut self, digest: Digest, bytes: u64) {
-        self.remove(&digest);
-        self.uses += 1;
-        let used = self.uses;
-        self.blobs.insert(digest, Entry { bytes, used });
-        self.order.insert(used, digest);
+        self.bytes -= self.blobs.put(digest, bytes).unwrap_or(0);
         self.bytes += bytes;
     }
 
     /// Marks a blob as used; returns whether it is cached.
     fn touch(&mut self, digest: &Digest) -> bool {
-        let Some(bytes) = self.blobs.get(digest).map(|entry| entry.bytes) else {
-            return false;
-        };
-        self.insert(*digest, bytes);
-        true
+        self.blobs.get(digest).is_some()
     }
 
     fn remove(&mut self, digest: &Digest) {
-        if let Some(entry) = self.blobs.remove(digest) {
-            self.order.remove(&entry.used);
-            self.bytes -= entry.bytes;
-        }
+        self.bytes -= self.blobs.pop(digest).unwrap_or(0);
     }
 }
