@@ -94,6 +94,13 @@ impl Claim {
 // === impl Inner ===
 
 impl Inner {
+    /// Reads the report that a worker wrote about a circuit. A malformed one reads as null.
+    pub(super) async fn circuit_report(&self, facts: &CircuitFacts) -> Result<Value, Problem> {
+        let report = self.depot.get(&facts.report, CIRCUIT_REPORT_BYTES_MAX);
+        let report = report.await.map_err(|error| missing("report", &error))?;
+        Ok(serde_json::from_slice(&report).unwrap_or_default())
+    }
+
     /// Confirms an inspection or a preparation.
     pub(super) async fn confirm(&self, reported: &Reported) -> Result<Confirmation, Problem> {
         let Sender::Remote(certificate) = &reported.sender else {
@@ -137,12 +144,7 @@ impl Inner {
         let Some(certificate) = certificate else {
             return repeat().await;
         };
-        let report = self
-            .depot
-            .get(&facts.report, CIRCUIT_REPORT_BYTES_MAX)
-            .await;
-        let report = report.map_err(|error| missing("report", &error))?;
-        let report: Value = serde_json::from_slice(&report).unwrap_or_default();
+        let report = self.circuit_report(&facts).await?;
         let holder = self.facts.read(|state| holder(state, certificate));
         let (claim, earlier) = (Claim::new(&facts, &report, holder), self.claims(reported));
         let mut others = earlier.iter().filter(|it| it.holder != claim.holder);

@@ -8,13 +8,13 @@
 use std::collections::BTreeMap;
 
 use aureole_ledger::commands::RevokeVerifyingKey;
-use aureole_ledger::limits::{CIRCUIT_REPORT_BYTES_MAX, REASON_BYTES_MAX};
+use aureole_ledger::limits::REASON_BYTES_MAX;
 use aureole_ledger::{
     CircuitFacts, CircuitRecord, CircuitState, Digest, Outcome, Problem, State, codes,
 };
 use serde_json::Value;
 
-use super::complete::{missing, stored};
+use super::complete::stored;
 use crate::inner::Inner;
 
 /// The audit trail's actor for a twin that arrives after the revocation.
@@ -123,12 +123,7 @@ impl Inner {
 
     /// What a circuit's report says of its halo2 key. Reading that is far cheaper than making the key.
     async fn outline(&self, facts: &CircuitFacts) -> Result<Vec<Value>, Problem> {
-        let report = self
-            .depot
-            .get(&facts.report, CIRCUIT_REPORT_BYTES_MAX)
-            .await;
-        let report = report.map_err(|error| missing("report", &error))?;
-        let report: Value = serde_json::from_slice(&report).unwrap_or_default();
+        let report = self.circuit_report(facts).await?;
         let setup = report.get("contract").unwrap_or(&report["setup"]);
         let shape = SHARED.iter().map(|name| &report["shape"][name]);
         Ok(shape.chain([&setup["params_digest"]]).cloned().collect())
