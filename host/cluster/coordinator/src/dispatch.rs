@@ -6,7 +6,8 @@ use aureole_api::ceremony::MIDNIGHT;
 use aureole_api::internal::v1;
 use aureole_ledger::commands::FailAttempt;
 use aureole_ledger::{
-    AttemptRef, CeremonyParams, Command, Digest, Problem, State, TaskId, TaskKind, WorkerId, codes,
+    AttemptRef, CeremonyParams, Command, Digest, Millis, Problem, State, TaskId, TaskKind,
+    WorkerId, codes,
 };
 
 use crate::inner::Inner;
@@ -81,7 +82,11 @@ impl Inner {
         &self,
         attempt: AttemptRef,
     ) -> Result<Option<v1::Assignment>, Undeliverable> {
-        let allowance = self.facts.read(|state| self.allowance(state, attempt))?;
+        // Read before the state is locked: the clock locks it too, and a waiting writer would then block both.
+        let now = self.clock.now();
+        let allowance = self
+            .facts
+            .read(|state| self.allowance(state, attempt, now))?;
         let backends = self.placement.backends();
         let found = self.facts.read(|state| {
             let task = state.task(&attempt.task)?;
@@ -134,6 +139,7 @@ impl Inner {
         &self,
         state: &State,
         attempt: AttemptRef,
+        now: Millis,
     ) -> Result<Option<v1::Allowance>, Undeliverable> {
         let Some(task) = state.task(&attempt.task) else {
             return Ok(None);
@@ -148,7 +154,7 @@ impl Inner {
                 })?;
         }
         if let TaskKind::PrepareCircuit { .. } = task.kind {
-            let room = state.check_preparation_room(&task.tenant, self.clock.now());
+            let room = state.check_preparation_room(&task.tenant, now);
             room.map_err(|refusal| Undeliverable {
                 problem: Problem::new(refusal.code(), refusal.to_string()),
                 retryable: false,
