@@ -22,7 +22,6 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use aureole_client::codes::{self, node, request};
 use aureole_client::rest::{Me, Role};
 use aureole_client::{Client, Error};
 use clap::Args;
@@ -73,8 +72,6 @@ struct Run {
     file: file::Declared,
     /// The caller, before any change.
     me: Me,
-    /// False while the cluster runs a release without the settings of plugins.
-    has_settings: bool,
     /// What the current entry reports besides its changes.
     notes: RefCell<Notes>,
     /// The documents of the finished entries.
@@ -151,18 +148,6 @@ async fn install<'a>(run: &Run, entry: &'a file::Plugin, earlier: &[Version<'_>]
     version
 }
 
-/// Whether a gateway or a coordinator of an earlier release lacks the operation.
-fn is_too_old(error: &Error) -> bool {
-    // Such a gateway reads `settings` in a path as a malformed version.
-    let old = [
-        node::UPGRADING,
-        request::ROUTE,
-        request::METHOD,
-        request::ID,
-    ];
-    old.iter().any(|it| error.code() == Some(it.code))
-}
-
 /// Turns the refusal with this code into `None`.
 fn found<T>(answer: Result<T, Error>, unknown: &str) -> anyhow::Result<Option<T>> {
     match answer {
@@ -174,31 +159,11 @@ fn found<T>(answer: Result<T, Error>, unknown: &str) -> anyhow::Result<Option<T>
 // === impl Run ===
 
 impl Run {
-    /// Reads the file, and asks what the cluster can do. A wrong address or key is one error, and not one for each entry.
+    /// Reads the file, and asks for the caller's role. A wrong address or key is one error, and not one for each entry.
     async fn open(context: &Context, options: Apply) -> anyhow::Result<Self> {
         let file = file::read(&options.file)?;
         let (client, output) = (context.client()?, context.output);
         let me = retry(&options, output, async || Ok(client.me().await?)).await?;
-        let needs_settings = file
-            .plugin
-            .iter()
-            .any(|it| it.default.or(it.use_only).is_some());
-        // Any name will do, because only the kind of answer counts.
-        let probe = async || match client.plugin_settings("any").await {
-            Err(error) if is_too_old(&error) && needs_settings => Err(error).context(
-                "`default` and `use_only` need Aureole 0.1.2 on every gateway and coordinator",
-            ),
-            Err(error) if is_too_old(&error) => Ok(false),
-            Err(error) if error.code() == Some(codes::plugin::NOT_YOURS.code) => Ok(true),
-            answer => found(answer, codes::plugin::UNKNOWN.code).map(|_| true),
-        };
-        let has_settings = file.plugin.is_empty() || retry(&options, output, probe).await?;
-        if !has_settings {
-            print::remark(
-                "warning: the cluster still runs an earlier release, so a new version takes its name at the upload, \
-                 circuits are not kept, and a dry run checks less; apply the file again after the upgrade",
-            );
-        }
         if options.dry_run && me.role == Role::Auditor {
             print::remark(
                 "warning: an auditor's key cannot apply changes, or check signers, versions and shares",
@@ -210,7 +175,6 @@ impl Run {
             output,
             file,
             me,
-            has_settings,
             notes: RefCell::default(),
             entries: RefCell::default(),
         })
@@ -321,14 +285,10 @@ async fn retry<T>(
     step: impl AsyncFn() -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     let mut first_failure = None;
-    // A wrong address gives `request.route` too, and waiting does not help there.
-    let may_pass = |error: &Error| {
-        error.is_transient() || (is_too_old(error) && error.code() != Some(request::ROUTE.code))
-    };
     loop {
         match step().await {
             Err(error)
-                if error.downcast_ref().is_some_and(may_pass)
+                if error.downcast_ref().is_some_and(Error::is_transient)
                     && first_failure.get_or_insert_with(Instant::now).elapsed() < options.wait =>
             {
                 if output == Output::Text {

@@ -382,20 +382,14 @@ fn show(standing: &ClusterReport) {
     notes.flatten().for_each(print::line);
 }
 
-/// Explains a number of missing blobs that will not fall, or that is too low.
+/// Explains a number of missing blobs that will not fall.
 fn blobs_note(member: &MemberReport) -> Option<String> {
     let (id, missing) = (member.id, member.missing_blobs?);
-    match member.lost_blobs {
-        Some(0) => None,
-        Some(lost) => Some(format!(
-            "{lost} of the {missing} blobs that member {id} lacks are lost: no coordinator has an \
-             intact copy; copy depot/blobs from a backup into any coordinator's folder"
-        )),
-        None => Some(format!(
-            "member {id} or the leader runs an earlier build, which does not count the proofs of \
-             archived tasks: finish the upgrade before you replace a coordinator"
-        )),
-    }
+    let lost = member.lost_blobs.filter(|&lost| lost > 0)?;
+    Some(format!(
+        "{lost} of the {missing} blobs that member {id} lacks are lost: no coordinator has an \
+         intact copy; copy depot/blobs from a backup into any coordinator's folder"
+    ))
 }
 
 /// What to do about a member that is half a voter.
@@ -439,7 +433,7 @@ mod tests {
     }
 
     #[test]
-    fn lost_blobs_and_a_count_of_an_earlier_build_are_explained() {
+    fn lost_blobs_are_explained() {
         let note = |missing_blobs, lost_blobs| {
             blobs_note(&MemberReport {
                 missing_blobs,
@@ -450,6 +444,5 @@ mod tests {
         assert_eq!((note(None, None), note(Some(3), Some(0))), (None, None));
         let lost = note(Some(3), Some(2)).unwrap_or_default();
         assert!(lost.starts_with("2 of the 3 blobs that member 4"), "{lost}");
-        assert!(note(Some(0), None).is_some_and(|note| note.contains("earlier build")));
     }
 }

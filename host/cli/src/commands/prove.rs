@@ -3,8 +3,8 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, anyhow, bail};
+use aureole_client::Problem;
 use aureole_client::rest::{Task, TaskRequest, TaskState, Timestamp, TogetherRequest};
-use aureole_client::{Problem, codes};
 use aureole_proof_file::ProofFile;
 use aureole_verify::known_plugins;
 use serde_json::Value;
@@ -206,22 +206,11 @@ pub(super) async fn download(
     to: &Destination,
 ) -> anyhow::Result<Option<String>> {
     let Some(folder) = &to.out else {
-        return match client.proof_file(task).await {
-            Err(error)
-                if error
-                    .problem()
-                    .is_some_and(|it| it.is(codes::request::ROUTE)) =>
-            {
-                bail!("this node is too old to write a proof as one file: give -o a folder")
-            }
-            downloaded => {
-                let bytes = downloaded?;
-                to.write_file(&bytes)?;
-                // A newer node's file may have members that this program does not know.
-                let file: Value = serde_json::from_slice(&bytes).unwrap_or_default();
-                Ok(file["key_digest"].as_str().map(str::to_owned))
-            }
-        };
+        let bytes = client.proof_file(task).await?;
+        to.write_file(&bytes)?;
+        // A newer node's file may have members that this program does not know.
+        let file: Value = serde_json::from_slice(&bytes).unwrap_or_default();
+        return Ok(file["key_digest"].as_str().map(str::to_owned));
     };
     let downloaded = client.bundle(task).await?;
     let order = InputOrder::of_view(&downloaded.circuit);

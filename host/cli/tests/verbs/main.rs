@@ -63,7 +63,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("showPluginVersion", "plugin show merkle@0.1.0"),
     ("putPlugin", "plugin upload plugin.wasm"),
     ("sharePlugin", "plugin share merkle --public"),
-    ("showPluginSettings", "apply plugin.toml"),
+    ("showPluginSettings", "plugin show own"),
     ("configurePlugin", "plugin default merkle@0.1.0"),
     ("preflightPlugin", "plugin share merkle --public --use-only"),
     ("keepCircuit", "circuit keep CIRCUIT"),
@@ -171,8 +171,6 @@ fn is_of(asked: &str, (method, template): &(String, String)) -> bool {
 fn lay_out(folder: &Path, key: &SignerKey) {
     let write = |name: &str, bytes: &[u8]| fs::write(folder.join(name), bytes).unwrap();
     write("plugin.wasm", b"\0asm");
-    let plugin = format!("[[plugin]]\nsource = 'plugin.wasm'\nsha256 = '{EMPTY}'");
-    write("plugin.toml", plugin.as_bytes());
     write(
         "ceremony.toml",
         b"[[ceremony]]\nname = 'hermez'\nk = 9\nsource = 'file'",

@@ -114,6 +114,7 @@ fn said(asked: &str, checkpoint: &str) -> (u16, &'static str, String) {
         "/health/live" => document(json!({"live": true})),
         "/api/v1/log/checkpoint" => (200, "text/plain", checkpoint.to_owned()),
         "/api/v1/me" => document(me()),
+        "/api/v1/plugins/own" => document(own_plugin()),
         "/api/v1/circuits" => document(ready()),
         path if asked.starts_with("GET") && path == circuit => document(ready()),
         path if asked.starts_with("GET") && path == task => document(done()),
@@ -146,6 +147,13 @@ fn me() -> Value {
         "stored_bytes": 0, "quotas": {},
     });
     json!({"tenant": "default", "role": "admin", "credential": "key", "usage": usage})
+}
+
+fn own_plugin() -> Value {
+    json!({
+        "digest": EMPTY, "bytes": 0, "state": "ready", "registered_at": "2026-01-31T12:00:00.000Z",
+        "sharing": {"visibility": "private"},
+    })
 }
 
 fn ready() -> Value {

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::{Context as _, bail, ensure};
 use aureole_kzg::{CeremonyName, K_MAX, K_SLOW, ParamsDir};
 
-use super::{Changes, Run, file::Ceremony, is_too_old};
+use super::{Changes, Run, file::Ceremony};
 use crate::artifact::Location;
 
 /// The most bytes that are downloaded for each row. A `.ptau` file has 1,152, and other forms have fewer.
@@ -22,12 +22,9 @@ pub(super) async fn apply(run: &Run, entry: &Ceremony) -> anyhow::Result<Changes
     // A node quickly cuts small parameters from larger ones.
     let serves = |other: &str, size: u32| other == name && (size == k || (k < K_SLOW && size > k));
     if run.options.params_dir.is_none() {
-        match run.client.ceremonies().await {
-            Ok(list) if list.ceremonies.iter().any(|it| serves(&it.name, it.k)) => {
-                return Ok(Changes::new());
-            }
-            Err(error) if !is_too_old(&error) => return Err(error.into()),
-            _ => {}
+        let imported = run.client.ceremonies().await?.ceremonies;
+        if imported.iter().any(|file| serves(&file.name, file.k)) {
+            return Ok(Changes::new());
         }
     }
     let folder = run.options.params_dir.as_ref().context(

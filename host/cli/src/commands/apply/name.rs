@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use aureole_client::codes;
-use aureole_client::rest::{Naming, PluginSettings, PluginSettingsRequest, PluginState, Sharing};
+use aureole_client::rest::{Naming, PluginSettingsRequest, PluginState, Sharing};
 use aureole_ledger::{compare_defaults, compare_versions};
 use aureole_node::ledger_naming;
 
@@ -162,10 +162,7 @@ async fn candidates<'a>(
             continue;
         }
         let listed = versions.iter().find(|it| is_it(it.entry));
-        let settings = match run.has_settings {
-            true => run.client.plugin_settings(&plugin.digest).await?,
-            false => PluginSettings::default(),
-        };
+        let settings = run.client.plugin_settings(&plugin.digest).await?;
         let is_ready = plugin.state == PluginState::Ready || listed.is_some_and(|it| it.is_ready);
         // A pinned version keeps the name even without a trusted signer.
         if is_ready || settings.naming == Naming::Pinned {

@@ -97,10 +97,7 @@ pub(super) async fn apply(
     let mut settings = PluginSettings::default();
     if let Some(own) = &own {
         version.set_label(run, own.name.as_ref(), own.version.as_ref());
-        settings.signers.extend(own.signer.clone());
-        if run.has_settings {
-            settings = client.plugin_settings(&digest).await?;
-        }
+        settings = client.plugin_settings(&digest).await?;
     }
     // Before any change, so that a rollback onto a revoked key restores nothing.
     check_keys(run, entry, own.as_ref()).await?;
@@ -138,7 +135,7 @@ pub(super) async fn apply(
                 .map(|it| format!("attach the signature by {}", hex::encode(it.signer))),
         );
         if run.writes()? {
-            if is_new && run.has_settings {
+            if is_new {
                 name::set(run, &digest, Naming::Standby).await?;
             }
             let sent =
@@ -258,10 +255,6 @@ async fn to_upload(
     if is_ready && signature.as_ref().is_none_or(is_known) {
         return Ok(None);
     }
-    if is_ready && !run.has_settings && !signers.is_empty() {
-        run.warn("the cluster records a second signature only after its upgrade".into());
-        return Ok(None);
-    }
     let problem = own.and_then(|it| it.problem.as_ref());
     if let Some(problem) = problem.filter(|it| it.is(codes::plugin::SIGNER_UNTRUSTED)) {
         ensure!(
@@ -369,7 +362,7 @@ async fn preflight(
         };
         plan.tenants = with.iter().filter(|it| !is_declared(it)).cloned().collect();
     }
-    if (plan.upload || share.is_some()) && run.has_settings && run.me.role != Role::Auditor {
+    if (plan.upload || share.is_some()) && run.me.role != Role::Auditor {
         let digest = version.entry.sha256.to_string();
         run.client.preflight_plugin(&digest, &plan).await?;
     }
@@ -458,7 +451,7 @@ pub(super) async fn prepare(
         }
     }
     run.notes.borrow_mut().key_digest = key_digest;
-    if run.has_settings && !run.options.dry_run && run.me.role != Role::Auditor {
+    if !run.options.dry_run && run.me.role != Role::Auditor {
         run.client.keep_circuit(&id).await?;
     }
     Ok(changes)

@@ -43,7 +43,7 @@ impl Trial {
         self.schemas.check_params(params).map_err(failure)?;
         let made = self.host.recording(params.clone()).await.map_err(failure)?;
         let (field, k) = (made.circuit.circuit().field, made.circuit.shape().k);
-        if field != Field::Bn254Scalar || !run.has_settings {
+        if field != Field::Bn254Scalar {
             return Ok(made.digest);
         }
         let name = ceremony::named(params).unwrap_or(CeremonyParams::DEFAULT);

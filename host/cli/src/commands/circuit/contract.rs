@@ -4,7 +4,7 @@ mod foundry;
 
 use std::fs;
 
-use anyhow::{Context as _, anyhow, bail, ensure};
+use anyhow::{Context as _, anyhow, bail};
 use aureole_client::rest;
 use aureole_ir::PublicInput;
 use serde_json::json;
@@ -67,10 +67,6 @@ async fn project<'a>(
     options: &'a Contract,
     made: &'a CircuitContract,
 ) -> anyhow::Result<foundry::Project<'a>> {
-    ensure!(
-        has_interface(&made.contract),
-        "the node's version writes contracts without `verify`: upgrade it, or name the plugin's crate or component"
-    );
     let calldata = match (&options.proof, &made.recorded, options.source.folder()) {
         (Some(bundle), ..) => foundry::calldata_of(bundle, &made.contract)?,
         (None, Some(recorded), Some(folder)) if made.statements == 1 => {
@@ -93,11 +89,6 @@ fn name(contract: &rest::Contract) -> &'static str {
         true => "ForgeableVerifier",
         false => "Verifier",
     }
-}
-
-/// Nodes of older versions write only the contract for calldata.
-fn has_interface(contract: &rest::Contract) -> bool {
-    contract.solidity.contains("interface IVerifier")
 }
 
 fn listed(inputs: &[PublicInput]) -> String {
@@ -145,21 +136,13 @@ fn report(
         ));
         print::line(format_args!("gas       about {} a call", cost.gas));
         let solc = &contract.solc_version;
-        if has_interface(contract) {
-            print::line(format_args!(
-                "compile   with solc {solc} or later, and your project's settings"
-            ));
-            print::line(format_args!(
-                "call      {}.verify(publicInputs, proof)",
-                name(contract)
-            ));
-        } else {
-            print::line(format_args!(
-                "compile   with solc {solc} and the settings {}",
-                contract.solc_settings
-            ));
-            print::line("call      with the calldata that `aureole prove --for evm -o DIR` writes");
-        }
+        print::line(format_args!(
+            "compile   with solc {solc} or later, and your project's settings"
+        ));
+        print::line(format_args!(
+            "call      {}.verify(publicInputs, proof)",
+            name(contract)
+        ));
         if let Some(folder) = &options.foundry {
             print::line(format_args!(
                 "test      with `forge test` in {}",

@@ -78,11 +78,9 @@ pub(super) async fn show(context: &Context, plugin: &str) -> anyhow::Result<()> 
     let client = context.client()?;
     let shown = client.plugin(plugin, Duration::ZERO).await?;
     print::result(context.output, &shown, print::plugin)?;
-    // A cluster of an earlier release has no settings.
-    if context.output == Output::Text
-        && shown.sharing.is_some()
-        && let Ok(settings) = client.plugin_settings(&shown.digest).await
-    {
+    // Only the plugin's owner sees its sharing and settings.
+    if context.output == Output::Text && shown.sharing.is_some() {
+        let settings = client.plugin_settings(&shown.digest).await?;
         print::line(format_args!(
             "  settings: {}",
             serde_json::to_string(&settings)?
