@@ -1,5 +1,6 @@
 //! Reads and changes `audit.toml`. The author's comments and order stay.
 
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -122,15 +123,11 @@ impl AuditFile {
 
     /// Writes the changes, which then count.
     pub(crate) fn write(&mut self) -> anyhow::Result<()> {
-        let (text, draft, shown) = (
-            self.document.to_string(),
-            self.path.with_extension("toml.new"),
-            self.path.display(),
-        );
+        let text = self.document.to_string();
+        let shown = self.path.display();
         self.accepted = text.parse()?;
-        let written =
-            std::fs::write(&draft, text).and_then(|()| std::fs::rename(&draft, &self.path));
-        written.with_context(|| format!("could not write {shown}"))?;
+        aureole_files::write(&self.path, |file| file.write_all(text.as_bytes()))
+            .with_context(|| format!("could not write {shown}"))?;
         print::remark(format_args!("wrote {shown}: commit it"));
         Ok(())
     }
