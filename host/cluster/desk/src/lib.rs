@@ -4,6 +4,7 @@
 //! returns their results. It leaves the ledger's decisions to the ledger.
 
 pub mod admin;
+pub mod archivist;
 mod bill;
 mod ceremonies;
 mod change;

@@ -9,7 +9,6 @@
 //!
 //! The node connects the other crates and leaves the decisions to them.
 
-mod archivist;
 mod certificates;
 mod config;
 mod denylist;
@@ -38,7 +37,7 @@ mod single;
 pub mod telemetry;
 mod upkeep;
 
-use aureole_desk::{self as desk, health, history, post, secret, verifier};
+use aureole_desk::{self as desk, archivist, health, history, post, secret, verifier};
 
 pub use aureole_authority as tls;
 pub use aureole_desk::health::certificates::expiry;

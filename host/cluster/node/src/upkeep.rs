@@ -15,6 +15,7 @@ use aureole_coordinator::{Coordinator, Requester};
 use aureole_ledger::commands::SharedService;
 use aureole_ledger::{Act, ArchiveMark, State};
 use aureole_store::SharedArchive;
+use aureole_telemetry::causes;
 use tonic::{Request, Response, Status};
 
 use crate::archivist::Copies;
@@ -277,18 +278,6 @@ fn reply(report: CollectedReport) -> v1::CollectReply {
         referenced: report.referenced,
         young: report.young,
     }
-}
-
-/// Formats an error with its chain of causes.
-pub(crate) fn causes(error: &dyn Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        text.push_str(": ");
-        text.push_str(&error.to_string());
-        cause = error.source();
-    }
-    text
 }
 
 #[cfg(test)]

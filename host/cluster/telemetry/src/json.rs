@@ -14,6 +14,8 @@ use tracing_subscriber::fmt::time::{FormatTime as _, SystemTime};
 use tracing_subscriber::fmt::{FmtContext, FormatEvent, FormattedFields};
 use tracing_subscriber::registry::LookupSpan;
 
+use crate::causes;
+
 /// Writes flat lines. Spans' fields must be formatted by [`JsonFields`].
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct FlatJson;
@@ -81,13 +83,7 @@ impl Visit for Fields<'_> {
     }
 
     fn record_error(&mut self, field: &Field, value: &(dyn std::error::Error + 'static)) {
-        let mut text = value.to_string();
-        let mut cause = value.source();
-        while let Some(error) = cause {
-            text = format!("{text}: {error}");
-            cause = error.source();
-        }
-        self.put(field, text.into());
+        self.put(field, causes(value).into());
     }
 }
 

@@ -12,6 +12,7 @@
 //! tenant ids, and [`limits`] bounds each of them. Metrics contain nothing about inputs or proofs.
 
 mod capped;
+mod causes;
 mod context;
 mod error;
 mod install;
@@ -21,6 +22,7 @@ mod meters;
 mod sheet;
 mod stderr;
 
+pub use causes::causes;
 pub use context::{TRACEPARENT, adopt, is_on, past, traceparent};
 pub use error::MeterError;
 pub use install::{InstallError, Installed, LogOptions, TraceOptions, install};

@@ -72,7 +72,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/circom/adapter", &["ir", "sdk", "circom-tables"]),
     (
         "host/circom/translate",
-        &["ir", "bn254", "circom-check", "circom-tables"],
+        &["ir", "bn254", "circom-check", "circom-tables", "text"],
     ),
     ("host/sandbox/schema", &["ir"]),
     ("host/tools/features", &[]),
@@ -148,7 +148,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/verify/wasm", &["ir", "ipa", "proof-file", "verify"]),
     ("host/verify/page", &[]),
     ("host/sandbox/draw", &["ir"]),
-    ("host/cluster/store", &["ledger", "receipts"]),
+    ("host/cluster/store", &["ledger", "receipts", "text"]),
     ("host/cluster/channels", &["api"]),
     (
         "host/cluster/coordinator",
@@ -198,6 +198,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "ledger",
             "api",
             "telemetry",
+            "text",
             "verbs",
             "verify-page",
             "prove-page",
@@ -205,16 +206,17 @@ const ARROWS: &[(&str, &[&str])] = &[
     ),
     ("host/cluster/telemetry", &[]),
     ("host/cluster/oidc", &[]),
-    ("host/cluster/webhooks", &["ledger"]),
+    ("host/cluster/webhooks", &["ledger", "text"]),
     (
         "host/cluster/authority",
-        &["coordinator", "files", "gateway", "ledger", "store"],
+        &["coordinator", "files", "gateway", "ledger", "store", "text"],
     ),
     (
         "host/cluster/desk",
         &[
             "api",
             "authority",
+            "channels",
             "coordinator",
             "ir",
             "ledger",
@@ -230,7 +232,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "worker-engine",
         ],
     ),
-    ("host/client", &["api"]),
+    ("host/client", &["api", "text"]),
     ("host/cluster/top", &["client"]),
     ("tests/servers", &[]),
 ];

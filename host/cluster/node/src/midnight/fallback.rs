@@ -6,11 +6,10 @@ use std::{fmt, io};
 
 use async_trait::async_trait;
 use aureole_gateway::{FallbackBody, FallbackServer};
+use aureole_telemetry::causes;
 use bytes::Bytes;
 use reqwest::{Body, Client, StatusCode, header::CONTENT_TYPE, redirect};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::ring};
-
-use crate::upkeep::causes;
 
 /// How long the server may take to accept a connection.
 const CONNECT_WAIT: Duration = Duration::from_secs(10);

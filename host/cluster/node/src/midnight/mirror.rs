@@ -4,11 +4,10 @@ use std::path::Path;
 use std::{env, fmt, io};
 
 use aureole_client::download;
+use aureole_telemetry::causes;
 use serde::{Deserialize, Serialize};
 use tokio::fs::File;
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, AsyncWriteExt as _};
-
-use crate::upkeep::causes;
 
 /// The largest file of a built-in circuit. They have under 3 KB.
 const CIRCUIT_BYTES_MAX: u64 = 1 << 20;

@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use aureole_api::{Problem, codes};
 use aureole_ledger::{Digest, KeyId, TenantId};
+use aureole_telemetry::causes;
 use aureole_verbs::{
     Caller, Credential, Expected, GetStatement, Statement, VerifyFile, VerifyProof, VerifyProofs,
 };
@@ -22,7 +23,6 @@ use tokio::sync::OnceCell;
 use super::{CircuitFiles, Relay};
 use crate::desk::questions::Question;
 use crate::desk::verdicts::Verifications;
-use crate::upkeep::causes;
 
 /// The largest k that a gateway verifies. A larger key takes minutes and gigabytes, which only the leader spends.
 const K_MAX: u32 = 16;

@@ -16,6 +16,7 @@ use aureole_coordinator::blobs::Peers;
 use aureole_coordinator::{Coordinator, DialError, MayBeStale};
 use aureole_ledger::{ArchiveMark, State};
 use aureole_store::{ArchiveError, CopyPage, CopyPosition, SqliteArchive};
+use aureole_telemetry::causes;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use serde::Serialize;
@@ -25,7 +26,6 @@ use tokio::time::timeout;
 use tonic::{Request, Response, Status};
 
 use crate::history::COPY_PATIENCE;
-use crate::upkeep::causes;
 
 /// How long another member may take for one call, which includes its wait for its copy.
 const CALL_PATIENCE: Duration = COPY_PATIENCE.saturating_mul(2);
@@ -35,15 +35,18 @@ const PAGE_BYTES_MAX: usize = 64 << 20;
 
 /// This member's file, and its way to the files of the others. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct Copies {
-    pub(crate) file: SqliteArchive,
-    pub(crate) coordinator: Coordinator,
-    pub(crate) peers: Arc<dyn Peers>,
+pub struct Copies {
+    /// This member's copy of the archive.
+    pub file: SqliteArchive,
+    /// This member's coordinator.
+    pub coordinator: Coordinator,
+    /// The connections to the other members.
+    pub peers: Arc<dyn Peers>,
 }
 
 /// Why this member's file is not up to date.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum CopyError {
+pub(super) enum CopyError {
     #[error(transparent)]
     File(#[from] ArchiveError),
     #[error(transparent)]
@@ -64,7 +67,7 @@ pub(crate) enum CopyError {
 
 impl Copies {
     /// The service for the other members. Only they may reach it.
-    pub(crate) fn server(self) -> HistoryServer<Self> {
+    pub fn server(self) -> HistoryServer<Self> {
         HistoryServer::new(self)
     }
 
@@ -124,7 +127,7 @@ impl Copies {
     }
 
     /// Says whether any member that answers has the history up to the mark in its file.
-    pub(crate) async fn any_reaches(&self, mark: ArchiveMark) -> bool {
+    pub async fn any_reaches(&self, mark: ArchiveMark) -> bool {
         let own = self.file.reaches(mark, Duration::ZERO).await;
         let is_found = |have: &BTreeSet<u64>| !have.is_empty();
         own.unwrap_or(false) || self.ask(mark, BTreeSet::new(), is_found).await

@@ -21,18 +21,18 @@ use aureole_ledger::commands::{ArchiveActs, ForgetTasks, MarkArchive};
 use aureole_ledger::limits::AUDIT_BATCH;
 use aureole_ledger::{ArchiveMark, AuditEntry, Millis, Outcome, State, TaskEntry, TaskKind};
 use aureole_store::{Archive as _, ArchivedAct, ArchivedTask};
+use aureole_telemetry::causes;
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 use tokio_util::sync::CancellationToken;
 
-pub(crate) use self::copies::Copies;
+pub use self::copies::Copies;
 use self::erasures::move_erased;
 use self::import::import;
 use self::release::Releaser;
 use self::sweep::Sweeper;
-use crate::desk::Desk;
-use crate::desk::admin::act_view;
+use crate::Desk;
+use crate::admin::act_view;
 use crate::history::{UnusableArchive, recognise};
-use crate::upkeep::causes;
 
 /// How often finished tasks are moved to the archive.
 const ROUND: Duration = Duration::from_secs(5);
@@ -55,7 +55,8 @@ const BATCH_BITS: u32 = 20;
 
 /// How long the oldest finished task is overdue. A task should be in the archive [`KEEP_MS`] plus
 /// one round after its end.
-pub(crate) fn lag_ms(now: Millis, oldest_end: Option<Millis>) -> Millis {
+#[must_use]
+pub fn lag_ms(now: Millis, oldest_end: Option<Millis>) -> Millis {
     oldest_end.map_or(0, |ended| now.saturating_sub(ended).saturating_sub(KEEP_MS))
 }
 
@@ -95,7 +96,7 @@ struct Round<'a> {
 }
 
 /// Runs until `stop` is cancelled.
-pub(crate) async fn run(desk: Desk, copies: Option<Copies>, stop: CancellationToken) {
+pub async fn run(desk: Desk, copies: Option<Copies>, stop: CancellationToken) {
     let sweeper = Sweeper::new(desk.history.clone());
     let mut archiver = Archiver {
         releaser: Releaser::new(sweeper.interval()),

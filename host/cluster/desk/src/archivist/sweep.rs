@@ -141,23 +141,19 @@ mod tests {
     use aureole_store::{ArchivePlace, ArchivedTask, TaskId, open_archive};
 
     use super::*;
-    use crate::config::Config;
-    use crate::open_history::open_history;
 
     #[tokio::test]
     async fn a_clusters_time_that_is_ahead_of_the_databases_removes_nothing() {
         const DAY_MS: Millis = 86_400_000;
         let folder = tempfile::tempdir().unwrap();
-        let text = format!(
-            "data_dir = {:?}\n[archive]\nkeep = \"30d\"\n",
-            folder.path()
-        );
-        let config: Config = toml::from_str(&text).unwrap();
-        let history = open_history(&config.validate().unwrap(), None)
-            .await
-            .unwrap();
         let place = ArchivePlace::File(folder.path().join("archive.sqlite"));
         let archive = open_archive(&place).await.unwrap();
+        let retention = Retention {
+            keep: Some(Duration::from_millis(30 * DAY_MS)),
+            ..Retention::default()
+        };
+        let file = archive.as_file().cloned();
+        let history = History::new(archive.clone(), file, retention, 10, 100, None);
         let now = archive.now_ms().await.unwrap();
         let ended = |number: u8, days: u64| ArchivedTask {
             id: TaskId::from_bytes([number; 16]),
@@ -180,7 +176,6 @@ mod tests {
         sweeper.sweep(&archive, now + 365 * DAY_MS).await;
         assert_eq!(archive.task(young.id).await.unwrap(), Some(young));
         assert_eq!(archive.task(old.id).await.unwrap(), None);
-        archive.close().await;
         history.close().await;
     }
 
