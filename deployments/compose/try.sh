@@ -300,7 +300,8 @@ secured() {
     try
     try "$AUREOLE_LISTEN_2" | tail -n 1
     install -d -m 755 "$work/apply"
-    install -m 644 /dev/null "$work/apply/cluster.toml"
+    printf '[[tenant]]\nname = "default"\n' > "$work/apply/cluster.toml"
+    chmod 644 "$work/apply/cluster.toml"
     told "the service apply reaches a gateway over HTTPS" "${compose[@]}" --file "$here/apply.yaml" run --rm --no-deps --no-TTY apply
 }
 

@@ -24,7 +24,7 @@ use std::path::Path;
 use anyhow::{Context as _, bail, ensure};
 use aureole_client::{
     json,
-    rest::{Elements, ProvedInput, Revocation},
+    rest::{Elements, ProvedInput, PublicInputs, Revocation},
 };
 use aureole_ir::{Backend, Circuit, FieldElement, parse_element};
 use aureole_proof_file::ProofFile;
@@ -221,6 +221,12 @@ pub(crate) fn of_each_input(
         .iter()
         .map(|(name, values)| (name.clone(), Elements::Many(values.clone())));
     ProvedInput::split(&joined.collect(), inputs.unwrap_or(0))
+}
+
+/// Public inputs as a task shows them: a single element has no brackets.
+pub(crate) fn as_in_task(named: &BTreeMap<String, Vec<String>>) -> PublicInputs {
+    let whole = of_each_input(named, Some(1)).pop();
+    whole.map(|input| input.public_inputs).unwrap_or_default()
 }
 
 // === impl Bundle ===

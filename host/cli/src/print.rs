@@ -11,8 +11,9 @@ use std::fmt::Display;
 use std::io::{self, Write as _};
 
 use aureole_client::codes::access;
-use aureole_client::rest;
+use aureole_client::{Problem, rest};
 use serde::Serialize;
+use serde_json::{Value, json};
 
 pub(crate) use self::admin::{audit, bill, key, me, tenant, usage};
 pub(crate) use self::advice::{with_commands, without_retries};
@@ -135,11 +136,7 @@ pub(crate) fn failure(output: Output, error: &anyhow::Error, is_for_author: bool
         .and_then(aureole_client::Error::problem)
         .or_else(|| error.downcast_ref());
     if output == Output::Json {
-        let document = problem.map_or_else(
-            || serde_json::json!({"detail": format!("{error:#}")}),
-            |problem| serde_json::to_value(problem).unwrap_or_default(),
-        );
-        remark(document);
+        remark(error_document(error, problem));
         return;
     }
     remark(with_commands(&format!("error: {error}")));
@@ -160,6 +157,21 @@ pub(crate) fn failure(output: Output, error: &anyhow::Error, is_for_author: bool
         let what_to_do = cure.unwrap_or(what_to_do);
         remark(with_commands(&format!("  what to do: {what_to_do}")));
     }
+}
+
+/// An error as JSON. Its `detail` begins with what the command adds to a problem, such as a file and a line.
+fn error_document(error: &anyhow::Error, problem: Option<&Problem>) -> Value {
+    let Some(problem) = problem else {
+        return json!({"detail": format!("{error:#}")});
+    };
+    let added = error
+        .chain()
+        .take_while(|cause| !cause.is::<Problem>() && !cause.is::<aureole_client::Error>());
+    let mut detail = Vec::from_iter(added.map(ToString::to_string));
+    detail.push(problem.detail().to_owned());
+    let mut document = json!(problem);
+    document["detail"] = detail.join(": ").into();
+    document
 }
 
 /// The warning wherever a proof depends on a ceremony that is not a known one.

@@ -226,6 +226,8 @@ fn a_mistake_in_the_file_is_named_before_any_node_is_called() -> anyhow::Result<
         "07".repeat(64)
     );
     for (file, words) in [
+        ("", "cluster.toml has no entries"),
+        ("# [[tenant]]\nplugin = []", "cluster.toml has no entries"),
         ("[[plugins]]", "line 1: unknown field `plugins`"),
         ("[[plugin]]\nsource = 'a.wasm'", "missing field `sha256`"),
         ("[[tenant]]\nname = 'Acme'", "line 2: a tenant id"),

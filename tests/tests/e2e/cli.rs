@@ -155,6 +155,9 @@ async fn a_proof_made_here_verifies_here_and_on_a_node() -> anyhow::Result<()> {
     let circuit = desk.json("circuit show preimage")?;
     assert_eq!(proved["key_digest"], circuit["key_digest"]);
     assert_eq!(proved["circuit_digest"], circuit["circuit_digest"]);
+    let task = desk.json("prove preimage --input input.json")?;
+    assert!(proved["public_inputs"]["digest"].is_string(), "{proved}");
+    assert_eq!(proved["public_inputs"], task["public_inputs"]);
     Ok(())
 }
 
@@ -312,11 +315,13 @@ fn a_node_that_is_not_there_is_named() -> anyhow::Result<()> {
 #[test]
 fn a_bundled_plugin_proves_locally_by_its_name() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
-    alone(
+    let proved = alone(
         folder.path(),
         "prove --local preimage --example --file proof.json",
-    )?
-    .text()?;
+    )?;
+    // Even as text, standard output has only the document.
+    assert!(proved.stderr.contains("bundle written"), "{proved:?}");
+    assert!(proved.json()?["key_digest"].is_string());
     let verdict = alone(folder.path(), "verify proof.json")?.text()?;
     assert!(verdict.contains("preimage"), "{verdict}");
     Ok(())

@@ -65,6 +65,10 @@ async fn a_file_of_tasks_is_submitted_once_listed_downloaded_and_verified() -> a
         desk.run(submit)?.stdout == first.stdout,
         "it was done twice"
     );
+    let items = &desk.json(submit)?["items"];
+    let lines = json!([items[0]["line"], items[1]["line"], items[2]["line"]]);
+    ensure!(lines == json!([1, 2, 4]), "{items}");
+    ensure!(items[1]["problem"]["code"] == "plugin.unknown", "{items}");
     desk.write("broken.jsonl", &format!("{}\nnothing\n", line(3)))?;
     let broken = desk.run("task submit --batch broken.jsonl")?;
     ensure!(broken.stderr.contains("line 2 is not a task"), "{broken:?}");
@@ -180,6 +184,39 @@ fn included(desk: &Desk, task: &str) -> anyhow::Result<()> {
     ensure!(code.contains("What to do"), "{code}");
     ensure!(desk.run("errors")?.text()?.contains("witness.unsatisfied"));
     ensure!(desk.run("errors no.such")?.code == Some(1));
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_error_as_json_names_the_file_and_the_line() -> anyhow::Result<()> {
+    let desk = Desk::new().await?;
+    let good = preimage_input(1);
+    let task = json!({"plugin": "preimage", "input": good});
+    desk.write(
+        "tasks.jsonl",
+        &format!("{task}\n\n{{\"input\":1,\"novel\":1}}\n"),
+    )?;
+    desk.write("inputs.jsonl", &format!("{good}\n\n{{}}\n"))?;
+    for (line, place) in [
+        (
+            "task submit --batch tasks.jsonl",
+            "tasks.jsonl: line 3 is not a task: ",
+        ),
+        (
+            "prove preimage --inputs inputs.jsonl --together",
+            "line 3 of inputs.jsonl: ",
+        ),
+        (
+            "prove --local preimage --inputs inputs.jsonl --together",
+            "line 3 of inputs.jsonl: ",
+        ),
+    ] {
+        let refused = desk.run(&format!("--output json {line}"))?;
+        let problem: Value = serde_json::from_str(&refused.stderr)?;
+        let detail = problem["detail"].as_str().context("no detail")?;
+        ensure!(detail.starts_with(place), "{line}: {problem}");
+        ensure!(problem["code"].is_string(), "{line}: {problem}");
+    }
     Ok(())
 }
 

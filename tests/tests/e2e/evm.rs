@@ -294,8 +294,8 @@ async fn a_proof_with_the_poseidon_transcript_verifies_everywhere_but_has_no_con
 
     for plugin in ["power", "--local plugin.wasm"] {
         for (flag, path) in [("-o", "proof"), ("--file", "proof.json")] {
-            let said =
-                at_node(&format!("prove {plugin} --input input.json {flag} {path}"))?.text()?;
+            let ran = at_node(&format!("prove {plugin} --input input.json {flag} {path}"))?;
+            let said = ran.stderr.clone() + &ran.text()?;
             assert!(!said.contains("contract"), "{said}");
             assert_eq!(
                 run(folder, &format!("verify {path} --key {key}"))?["valid"],

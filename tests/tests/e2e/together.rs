@@ -199,6 +199,7 @@ async fn the_command_line_proves_the_lines_of_a_file_on_a_node_and_locally() -> 
     let task = json("prove range --inputs lines.jsonl --together -o there")?;
     let local = json("prove --local range.wasm --inputs lines.jsonl --together -o here")?;
     assert_eq!(local["together"], task["together"]);
+    assert_eq!(local["public_inputs"], task["public_inputs"]);
     for bundle in ["there", "here", "there --on-node", "here --on-node"] {
         let verdict = json(&format!("verify {bundle}"))?;
         assert_eq!(verdict["valid"], true, "{bundle}");

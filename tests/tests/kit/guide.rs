@@ -272,7 +272,7 @@ fn an_example_is_proved_by_name_with_its_parameters() -> anyhow::Result<()> {
     let proved = author.json(&arguments)?;
     assert_eq!(
         proved["public_inputs"],
-        json!({"product": ["0x0000000000000000000000000000000000000000000000000000000000000018"]})
+        json!({"product": "0x0000000000000000000000000000000000000000000000000000000000000018"})
     );
     let unknown = author.run(&["plugin", "prove", "circles", "--example", "none such"])?;
     assert!(

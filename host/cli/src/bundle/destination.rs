@@ -8,7 +8,6 @@ use aureole_proof_file::ProofFile;
 use clap::{ArgGroup, Args};
 
 use super::CALLDATA;
-use crate::print;
 
 #[derive(Debug, Args)]
 #[group(skip)]
@@ -62,31 +61,31 @@ impl Destination {
         written.with_context(|| format!("could not write {}", path.display()))
     }
 
-    /// Says what was written, and how to use it.
-    pub(crate) fn announce(&self, has_contract: bool) {
-        let Some(path) = self.path() else { return };
+    /// The lines that say what was written, and how to use it.
+    pub(crate) fn advice(&self, has_contract: bool) -> Vec<String> {
+        let Some(path) = self.path() else {
+            return Vec::new();
+        };
+        let shown = path.display();
         if self.is_page() {
-            return print::line(format_args!(
-                "page written; open {} in a browser",
-                path.display()
-            ));
+            return vec![format!("page written; open {shown} in a browser")];
         }
         if self.small {
-            return print::line(format_args!(
-                "small proof file written; verify it with `aureole verify {} --key KEY_FILE`, and write that file \
-                 once with `aureole verifying-key export`",
-                path.display()
-            ));
+            return vec![format!(
+                "small proof file written; verify it with `aureole verify {shown} --key KEY_FILE`, and write that \
+                 file once with `aureole verifying-key export`"
+            )];
         }
-        print::line(format_args!(
-            "bundle written; verify it with `aureole verify {}`",
-            path.display()
-        ));
+        let mut lines = vec![format!(
+            "bundle written; verify it with `aureole verify {shown}`"
+        )];
         if has_contract && self.out.is_some() {
-            print::line(format_args!(
+            let calldata = path.join(CALLDATA);
+            lines.push(format!(
                 "call the contract with the bytes in {}",
-                path.join(CALLDATA).display()
+                calldata.display()
             ));
         }
+        lines
     }
 }

@@ -17,7 +17,7 @@ use aureole_prover::{Values, explain};
 use super::recorded::Recorded;
 use super::unsatisfied;
 use crate::arguments::Circuit;
-use crate::bundle::{named_public_inputs, of_each_input};
+use crate::bundle::{as_in_task, named_public_inputs};
 use crate::context::Context;
 use crate::files;
 use crate::order::InputOrder;
@@ -187,9 +187,10 @@ async fn check(
         let circuit = &recorded.recording.circuit;
         let result = explain(circuit, &recorded.annotations().await?, &witness, values);
         let report = local_report(result.map(|()| {
-            let named = named_public_inputs(circuit.circuit(), &witness.public_inputs);
-            let input = of_each_input(&named, Some(1)).pop();
-            input.map(|input| input.public_inputs).unwrap_or_default()
+            as_in_task(&named_public_inputs(
+                circuit.circuit(),
+                &witness.public_inputs,
+            ))
         }));
         #[cfg(feature = "evm")]
         let report = super::evm::with_accumulator(report, circuit, &witness.public_inputs)?;

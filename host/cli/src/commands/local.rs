@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::recorded::Recorded;
 use super::unsatisfied;
 use crate::bundle::{
-    Bundle, Chain, Destination, Kzg, Manifest, named_public_inputs, of_each_input,
+    Bundle, Chain, Destination, Kzg, Manifest, as_in_task, named_public_inputs, of_each_input,
 };
 use crate::context::Context;
 use crate::host::{Verified, check_contract, failure};
@@ -123,7 +123,7 @@ pub(crate) async fn prove(
         "plugin": manifest.plugin,
         "circuit_digest": manifest.circuit_digest,
         "key_digest": manifest.key_digest,
-        "public_inputs": manifest.public_inputs,
+        "public_inputs": as_in_task(&manifest.public_inputs),
         "proof_bytes": proved.proof.len(),
         "timings_ms": {
             "witness": milliseconds(witness),
@@ -188,7 +188,8 @@ pub(crate) async fn prove(
         print::line(statement.order.pretty(document).unwrap_or_default());
         // Scripts read standard output as JSON.
         stated.iter().for_each(print::remark);
-        to.announce(matches!(fits, Some(Ok(()))));
+        let has_contract = matches!(fits, Some(Ok(())));
+        to.advice(has_contract).iter().for_each(print::remark);
     })?;
     if let Some(Err(problem)) = fits {
         print::remark(format_args!("warning: {}", problem.detail));

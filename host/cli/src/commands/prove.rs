@@ -114,7 +114,8 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
     let fits = contract.map(|cost| check_contract(cost.code_bytes, cost.code_bytes_max));
     task::show_with_key(context, task, circuit.key_digest).await?;
     if context.output == Output::Text {
-        options.to.announce(matches!(fits, Some(Ok(()))));
+        let has_contract = matches!(fits, Some(Ok(())));
+        options.to.advice(has_contract).iter().for_each(print::line);
     }
     if let Some(Err(problem)) = fits {
         print::remark(format_args!("warning: {}", problem.detail));

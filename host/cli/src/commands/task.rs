@@ -65,9 +65,7 @@ pub(crate) async fn run(context: &Context, verb: Task) -> anyhow::Result<ExitCod
             print::result(
                 context.output,
                 &serde_json::json!({"bundle": to.path(), "key_digest": key_digest}),
-                |_| {
-                    to.announce(false);
-                },
+                |_| to.advice(false).iter().for_each(print::line),
             )?;
         }
     }

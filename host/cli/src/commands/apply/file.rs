@@ -89,6 +89,11 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Declared> {
         let line = before.filter(|byte| *byte == b'\n').count() + 1;
         anyhow!("{shown}, line {line}: {}", error.message().trim_end())
     })?;
+    // An empty file is a mistake, such as a failed command before `| aureole apply -`.
+    ensure!(
+        !(declared.tenant.is_empty() && declared.ceremony.is_empty() && declared.plugin.is_empty()),
+        "{shown} has no entries: add a [[tenant]], [[ceremony]] or [[plugin]]"
+    );
     // Two entries for one thing would undo each other in every run.
     let tenants = declared
         .tenant

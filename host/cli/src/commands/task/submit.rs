@@ -4,8 +4,9 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
-use aureole_client::rest::{BATCH_TASKS_MAX, BatchItem, BatchReport, TaskRequest};
+use aureole_client::rest::{BATCH_TASKS_MAX, BatchItem, TaskRequest};
 use aureole_client::{Client, Error, Problem, json};
+use serde::Serialize;
 
 use crate::arguments::{Submit, labels};
 use crate::commands::prove;
@@ -23,6 +24,14 @@ struct Line {
     number: usize,
     bytes: usize,
     task: TaskRequest,
+}
+
+/// The node's answer to a line. Blank lines are skipped, so an answer's index is not its line.
+#[derive(Serialize)]
+struct Submitted {
+    line: usize,
+    #[serde(flatten)]
+    item: BatchItem,
 }
 
 /// Submits.
@@ -80,7 +89,10 @@ async fn submit_file(
             None => client.submit_batch(tasks).await,
         };
         match sent {
-            Ok(report) => items.extend(lines.into_iter().zip(report.items)),
+            Ok(report) => {
+                let answers = lines.into_iter().zip(report.items);
+                items.extend(answers.map(|(line, item)| Submitted { line, item }));
+            }
             // What was accepted before is told all the same.
             Err(error) => {
                 failure = Some(refusal(error, &lines));
@@ -88,7 +100,7 @@ async fn submit_file(
             }
         }
     }
-    show(context, items, failure)
+    show(context, &items, failure)
 }
 
 /// The error of a batch with these lines. It names the line, if the node names a task.
@@ -129,14 +141,15 @@ fn of_line(line: usize, problem: &Problem) -> String {
 
 fn show(
     context: &Context,
-    items: Vec<(usize, BatchItem)>,
+    items: &[Submitted],
     failure: Option<anyhow::Error>,
 ) -> anyhow::Result<ExitCode> {
-    let (lines, items): (Vec<usize>, Vec<BatchItem>) = items.into_iter().unzip();
-    let refused = items.iter().filter(|item| item.task.is_none()).count();
-    let report = BatchReport { items };
-    print::result(context.output, &report, |report| {
-        for (line, item) in lines.iter().zip(&report.items) {
+    let refused = items
+        .iter()
+        .filter(|submitted| submitted.item.task.is_none())
+        .count();
+    print::result(context.output, &serde_json::json!({"items": items}), |_| {
+        for Submitted { line, item } in items {
             match (&item.task, &item.problem) {
                 (Some(task), _) => print::line(&task.id),
                 (None, Some(problem)) => print::remark(of_line(*line, problem)),
