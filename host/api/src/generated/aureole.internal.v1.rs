@@ -7120,10 +7120,6 @@ pub struct Lease {
     /// The W3C traceparent of the request that submitted the task; empty if it is not traced.
     #[prost(string, tag = "7")]
     pub traceparent: ::prost::alloc::string::String,
-    /// Digest of the default ceremony's parameters, for workers that do not know `ceremony_files`. Empty
-    /// until an operator imports parameters.
-    #[prost(bytes = "vec", tag = "8")]
-    pub ceremony: ::prost::alloc::vec::Vec<u8>,
     /// The parameters that the work may need. The worker fetches the smallest of the circuit's ceremony
     /// that is large enough.
     #[prost(message, repeated, tag = "30")]

@@ -6,8 +6,7 @@ use aureole_api::ceremony::MIDNIGHT;
 use aureole_api::internal::v1;
 use aureole_ledger::commands::FailAttempt;
 use aureole_ledger::{
-    AttemptRef, CeremonyParams, Command, Digest, Millis, Problem, State, TaskId, TaskKind,
-    WorkerId, codes,
+    AttemptRef, Command, Digest, Millis, Problem, State, TaskId, TaskKind, WorkerId, codes,
 };
 
 use crate::inner::Inner;
@@ -124,7 +123,6 @@ impl Inner {
             lease_ms: self.config.lease_ms(),
             threads,
             work: Some(work),
-            ceremony: for_earlier_workers(&ceremony_files),
             ceremony_files,
         };
         let assignment = v1::assignment::Assignment::Lease(lease);
@@ -223,14 +221,6 @@ fn ceremony_files(state: &State, kind: &TaskKind) -> Vec<v1::CeremonyFile> {
         digest: params.digest.as_bytes().to_vec(),
     });
     files.collect()
-}
-
-/// The digest of the largest parameters that a worker of an earlier build can use.
-fn for_earlier_workers(files: &[v1::CeremonyFile]) -> Vec<u8> {
-    let usable = files.iter().rfind(|file| {
-        file.ceremony == CeremonyParams::DEFAULT && file.k <= CeremonyParams::EARLIER_K_MAX
-    });
-    usable.map_or_else(Vec::new, |file| file.digest.clone())
 }
 
 /// Reads the work of a leased task. `None` if the lease or its circuit is gone.

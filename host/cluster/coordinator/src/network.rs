@@ -56,10 +56,10 @@ use crate::{Dial, DialError};
 /// The header of an answer to `Hello` that has the position of the member's newest entry.
 const NEWEST_HEADER: &str = "aureole-newest-bin";
 
-/// The header of that answer that has the member's speed. Releases up to 0.1.2 do not send it.
+/// The header of that answer that has the member's speed.
 const SPEED_HEADER: &str = "aureole-speed-bin";
 
-/// The header of that answer that has the member's standing. Releases up to 0.1.3 do not send it.
+/// The header of that answer that has the member's standing.
 const STANDING_HEADER: &str = "aureole-standing-bin";
 
 /// The header of that answer that has the id of the member's certificate. Releases up to 0.1.4 do not send it.
@@ -319,7 +319,7 @@ impl Peer {
         Ok(self.greet(None, patience).await?.into_inner())
     }
 
-    /// As [`Self::hello`], with the position of the member's newest entry. Releases up to 0.1.1 do not send it.
+    /// As [`Self::hello`], with the position of the member's newest entry.
     pub(crate) async fn pre_vote(
         &self,
         caller: v1::KnownMember,

@@ -3,17 +3,14 @@
 //! A worker reports each stage of an attempt, and repeats it while the attempt's processes compute. An attempt stalls
 //! when no report has come for a time that grows with its estimate. Nothing happens unless another worker has room.
 //!
-//! - A stalled proof gets a second attempt there, and the first result counts. So a slow proof is never cut short,
-//!   not even on a worker of an earlier build, which reports each stage only once.
-//! - Other tasks cannot have two attempts. After a longer time they lose their lease, which is no strike. That needs
-//!   a worker that repeats its reports.
+//! - A stalled proof gets a second attempt there, and the first result counts. So a slow proof is never cut short.
+//! - Other tasks cannot have two attempts. After a longer time they lose their lease, which is no strike.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
 use std::time::Duration;
 
 use aureole_api::codes::task::TIMEOUT;
-use aureole_api::internal::PROGRESS;
 use aureole_ledger::commands::{LeaseTask, OutgrowWorker};
 use aureole_ledger::limits::{ATTEMPT_STEP_BYTES, ATTEMPTS_MAX, RETURNS_MAX, STRAGGLER_FACTOR};
 use aureole_ledger::{
@@ -169,8 +166,8 @@ impl Round<'_> {
         let hangs = match may_have_second(task) {
             true => STALL_HANGS,
             false => {
-                let worker = self.workers.iter().find(|it| it.id == lease.worker)?;
-                worker.backends.get(PROGRESS)?;
+                // A worker that has left cannot report, and its lease expires by itself.
+                self.workers.iter().find(|view| view.id == lease.worker)?;
                 // A large circuit has no estimate before it is prepared. Its transfers take time by its size.
                 let steps = u32::try_from(lease.memory_bytes / ATTEMPT_STEP_BYTES).ok()?;
                 STALL_HANGS_WITHOUT_SECOND.saturating_add(steps)

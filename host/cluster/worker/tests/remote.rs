@@ -7,6 +7,7 @@
     reason = "a test fails by panicking"
 )]
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::pin::Pin;
@@ -16,10 +17,12 @@ use std::time::Duration;
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::blobs_server::{self, BlobsServer};
+use aureole_api::internal::v1::uploads_server::{self, UploadsServer};
 use aureole_api::transfer;
 use aureole_store::{Blobs, Depot, DepotError, Digest};
 use aureole_worker::{Dial, DialError, RemoteBlobs, RemoteConfig};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio_stream::wrappers::TcpListenerStream;
@@ -48,6 +51,8 @@ struct Mood {
 struct Office {
     depot: Depot,
     mood: Arc<Mood>,
+    /// The bytes that have arrived of each upload in parts.
+    uploads: Arc<Mutex<BTreeMap<Vec<u8>, Vec<u8>>>>,
 }
 
 type Parts = Pin<Box<dyn Stream<Item = Result<v1::BlobChunk, Status>> + Send>>;
@@ -105,6 +110,30 @@ impl blobs_server::Blobs for Office {
     }
 }
 
+#[tonic::async_trait]
+impl uploads_server::Uploads for Office {
+    async fn put_part(
+        &self,
+        request: Request<v1::PutPartRequest>,
+    ) -> Result<Response<v1::PutPartReply>, Status> {
+        self.called().await?;
+        let part = request.into_inner();
+        let arrived = {
+            let mut uploads = self.uploads.lock();
+            let arrived = uploads.entry(part.upload).or_default();
+            if part.offset == arrived.len() as u64 {
+                arrived.extend_from_slice(&part.bytes);
+            }
+            arrived.clone()
+        };
+        let received = arrived.len() as u64;
+        if received == part.head.unwrap().total {
+            self.depot.put(arrived).await.unwrap();
+        }
+        Ok(Response::new(v1::PutPartReply { received }))
+    }
+}
+
 impl Office {
     async fn called(&self) -> Result<(), Status> {
         let call = self.mood.calls.fetch_add(1, Ordering::SeqCst);
@@ -136,10 +165,12 @@ impl Running {
         let office = Office {
             depot: Depot::open(&dir.join(name)).unwrap(),
             mood: Arc::default(),
+            uploads: Arc::default(),
         };
         let stop = CancellationToken::new();
         let server = Server::builder()
             .add_service(BlobsServer::new(office.clone()))
+            .add_service(UploadsServer::new(office.clone()))
             .serve_with_incoming_shutdown(
                 TcpListenerStream::new(listener),
                 stop.clone().cancelled_owned(),

@@ -131,14 +131,8 @@ impl Peer {
     /// Stores a blob at the peer; it is on its disk when this returns.
     pub(super) async fn put(&self, upload: &Upload, patience: Duration) -> Result<(), PeerError> {
         if upload.total > transfer::CHUNK_BYTES as u64 {
-            match upload
-                .send(|offset, part| self.put_part(upload, offset, part, patience))
-                .await
-            {
-                // The peer runs an earlier release.
-                Err(status) if status.code() == Code::Unimplemented => {}
-                sent => return self.answer(patience, Ok(sent.map(tonic::Response::new))),
-            }
+            let sent = upload.send(|offset, part| self.put_part(upload, offset, part, patience));
+            return self.answer(patience, Ok(sent.await.map(tonic::Response::new)));
         }
         let (mut client, timer) = (self.client.clone(), IdleTimer::default());
         let messages = transfer::put_parts(upload.digest.as_bytes(), upload.total, upload.whole());

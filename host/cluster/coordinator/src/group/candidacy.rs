@@ -265,7 +265,6 @@ impl Group {
                     is_alone = true;
                 }
                 Ok((hello, _)) if hello.removed() => return Err(self.removed()),
-                // An older build omits this field. It counts as leaderless, and the vote decides.
                 Ok((hello, newest)) if is_voter(id) => {
                     // A member with a newer log would refuse its vote, and is about to stand itself.
                     votes += usize::from(!hello.hears_leader() && newest <= self.network.newest());

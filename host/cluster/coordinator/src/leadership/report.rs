@@ -43,7 +43,7 @@ pub enum TimedPart {
 pub(crate) struct SpeedReport {
     /// The parts that have been slow several times.
     pub(super) slow: PartTimes,
-    /// The median time of each part that was measured. Release 0.1.3 sends a pessimistic time here.
+    /// The median time of each part that was measured.
     pub(super) typical: PartTimes,
 }
 

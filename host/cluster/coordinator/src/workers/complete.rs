@@ -71,7 +71,7 @@ pub(super) struct Reported {
     pub(super) peak_memory_bytes: Option<u64>,
     /// The proof is by Aureole's own prover, and the worker can make another with stock halo2.
     pub(super) own_prover: bool,
-    /// The processor time that the worker claims. A worker of an earlier build reports none.
+    /// The processor time that the worker claims.
     pub(super) processor_ms: Option<u64>,
 }
 

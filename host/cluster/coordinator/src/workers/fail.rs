@@ -19,36 +19,15 @@ pub(super) struct Reported {
     pub(super) retryable: bool,
     /// The memory that the task needs, if the worker has less; otherwise 0.
     pub(super) needed_bytes: u64,
-    /// The processor time that the worker claims. A worker of an earlier build reports none.
+    /// The processor time that the worker claims.
     pub(super) processor_ms: Option<u64>,
-}
-
-// === impl Reported ===
-
-impl Reported {
-    /// Recognises how a worker of an earlier build refuses a circuit for several inputs, so that
-    /// another worker gets the task. Only the parameters of such a circuit begin with a byte that is
-    /// not UTF-8.
-    fn explained(mut self) -> Self {
-        let Problem { code, detail, .. } = &self.problem;
-        if code == "params.invalid" && detail == "not UTF-8 after byte 0" {
-            let detail = format!(
-                "worker {} cannot prove inputs together: upgrade it",
-                self.worker
-            );
-            self.problem = Problem::new(aureole_api::codes::node::UPGRADING.code, detail);
-            self.retryable = true;
-        }
-        self
-    }
 }
 
 // === impl Inner ===
 
 impl Inner {
     /// Ends the attempt. If only this worker cannot run the task, the attempt is no strike.
-    pub(super) async fn fail(&self, reported: Reported) -> Result<(), ProposeError> {
-        let mut reported = reported.explained();
+    pub(super) async fn fail(&self, mut reported: Reported) -> Result<(), ProposeError> {
         if reported.problem.detail.starts_with(MADE_KEY) {
             // These words would count as another worker's confirmation.
             reported.problem =
@@ -99,8 +78,8 @@ impl Inner {
         Ok(())
     }
 
-    /// Returns the command that takes a lost worker's lease away. While some members run an older
-    /// build, the loss is a strike against the task.
+    /// Returns the command that takes a lost worker's lease away. A new or restored cluster keeps a low level until all
+    /// its members have answered. Leases must end meanwhile too, so the loss then counts as a strike against the task.
     pub(crate) fn lost_lease(&self, expired: ExpireLease) -> Command {
         let lost = Command::from(LoseLease {
             expired: expired.clone(),

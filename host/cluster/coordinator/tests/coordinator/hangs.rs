@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
-use aureole_api::internal::{PROGRESS, v1};
+use aureole_api::internal::v1;
 use aureole_coordinator::{
     CircuitKey, Claim, Coordinator, NoDialer, Verdict, Verifier, VerifyError,
 };
@@ -25,19 +25,6 @@ async fn impatient_node(hang_timeout: Duration) -> Node {
     let node = Node::with(|config| config.hang_timeout = hang_timeout).await;
     make_ready(&node.coordinator).await;
     node
-}
-
-/// Joins a worker of this build, which repeats its reports of progress.
-async fn join_reporting(node: &Node, id: &str) -> Worker {
-    let request = v1::JoinRequest {
-        worker_id: id.to_owned(),
-        cores: 2,
-        memory_bytes: MEMORY,
-        slots: 1,
-        backends: vec!["halo2-ipa".to_owned(), PROGRESS.to_owned()],
-        ..v1::JoinRequest::default()
-    };
-    Worker::join_as(node.client(), request).await
 }
 
 async fn register(node: &Node, task: u8) {
@@ -92,10 +79,10 @@ async fn a_worker_whose_tasks_keep_stalling_is_set_aside() {
 #[tokio::test]
 async fn an_inspection_keeps_its_lease_while_it_reports_progress_and_moves_when_it_stops() {
     let node = impatient_node(HANG).await;
-    let mut first = join_reporting(&node, "first").await;
+    let mut first = node.join("first").await;
     register(&node, 1).await;
     let held = attempt_of(&first.lease().await);
-    let mut other = join_reporting(&node, "other").await;
+    let mut other = node.join("other").await;
     let report = v1::ProgressRequest {
         worker_id: first.id.clone(),
         attempt: Some(held),
@@ -109,17 +96,6 @@ async fn an_inspection_keeps_its_lease_while_it_reports_progress_and_moves_when_
     assert_eq!(node.task(1).attempt, 1);
     assert_eq!(attempt_of(&other.lease().await), attempt(1, 2));
     assert_eq!(node.task(1).strikes, 0);
-}
-
-#[tokio::test]
-async fn a_silent_inspection_stays_with_a_worker_of_an_earlier_build() {
-    let node = impatient_node(HANG).await;
-    let mut earlier = node.join("earlier").await;
-    register(&node, 1).await;
-    earlier.lease().await;
-    let mut other = node.join("other").await;
-    let moved = timeout(100 * HANG, other.lease()).await;
-    assert!(moved.is_err(), "{moved:?}");
 }
 
 /// A verifier whose calls fail a number of times, and that may be unable to start.

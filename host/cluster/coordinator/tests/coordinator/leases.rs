@@ -256,28 +256,6 @@ async fn a_failing_attempt_is_tried_again_after_its_back_off() {
 }
 
 #[tokio::test]
-async fn a_task_is_retried_if_a_worker_of_an_earlier_build_cannot_read_its_number_of_inputs() {
-    let node = Node::ready().await;
-    let mut worker = node.join("old").await;
-    let _ = node.submit(1).await;
-    let request = v1::FailRequest {
-        worker_id: worker.id.clone(),
-        attempt: Some(attempt_of(&worker.lease().await)),
-        problem: Some(v1::Problem {
-            code: "params.invalid".to_owned(),
-            detail: "not UTF-8 after byte 0".to_owned(),
-            ..v1::Problem::default()
-        }),
-        ..v1::FailRequest::default()
-    };
-    worker.client.fail(request).await.unwrap();
-    let task = node.task(1);
-    assert_eq!(task.phase(), TaskPhase::Queued);
-    let problem = task.attempts[0].problem.clone().unwrap();
-    assert_eq!(problem.code, "node.upgrading");
-}
-
-#[tokio::test]
 async fn a_task_without_its_inputs_key_fails_and_one_whose_key_is_unreadable_is_retried() {
     let node = Node::ready().await;
     let _worker = node.join("w").await;

@@ -34,12 +34,6 @@ pub struct Expiry {
 // === impl Retention ===
 
 impl Retention {
-    /// Whether everything is kept for ever.
-    #[must_use]
-    pub fn is_endless(&self) -> bool {
-        self.keep.is_none() && self.states.is_empty() && self.tenants.is_empty()
-    }
-
     /// What is past its time now; each task matches one entry at the most.
     #[must_use]
     pub fn expiries(&self, now_ms: u64) -> Vec<Expiry> {
@@ -77,7 +71,6 @@ mod tests {
 
     #[test]
     fn nothing_is_removed_without_a_policy() {
-        assert!(Retention::default().is_endless());
         assert_eq!(Retention::default().expiries(1 << 40), []);
     }
 

@@ -59,14 +59,8 @@ impl CoordinatorStore {
     pub(super) async fn put(&self, upload: &Upload) -> Result<(), DepotError> {
         let refused = |status| self.refused(&upload.digest, &status);
         if upload.total > transfer::CHUNK_BYTES as u64 {
-            match upload
-                .send(|offset, part| self.put_part(upload, offset, part))
-                .await
-            {
-                // The coordinator runs an earlier release.
-                Err(status) if status.code() == Code::Unimplemented => {}
-                sent => return sent.map_err(refused),
-            }
+            let sent = upload.send(|offset, part| self.put_part(upload, offset, part));
+            return sent.await.map_err(refused);
         }
         let (mut client, timer) = (self.client.clone(), IdleTimer::default());
         let messages = transfer::put_parts(upload.digest.as_bytes(), upload.total, upload.whole());

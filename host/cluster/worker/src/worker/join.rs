@@ -209,6 +209,7 @@ fn join_request(context: &Context) -> v1::JoinRequest {
         slots: config.slots,
         running: running.into_iter().map(AttemptKey::to_proto).collect(),
         instance: context.instance.to_vec(),
+        // A leader of release 0.1.4 requires the three marks beside the backends.
         backends: BACKENDS
             .iter()
             .chain([

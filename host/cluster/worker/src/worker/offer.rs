@@ -21,17 +21,8 @@ pub(super) struct Offer {
 
 impl Offer {
     pub(super) fn of(lease: &v1::Lease) -> Self {
-        let mut files = lease.ceremony_files.clone();
-        // A leader of an earlier build names one file, without its size.
-        if files.is_empty() && !lease.ceremony.is_empty() {
-            files.push(v1::CeremonyFile {
-                ceremony: CeremonyParams::DEFAULT.to_owned(),
-                k: CeremonyParams::EARLIER_K_MAX,
-                digest: lease.ceremony.clone(),
-            });
-        }
         Self {
-            files,
+            files: lease.ceremony_files.clone(),
             failure: Mutex::default(),
         }
     }

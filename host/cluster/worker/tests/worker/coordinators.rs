@@ -137,7 +137,6 @@ impl Coordinators {
             threads: self.state.threads.load(Ordering::SeqCst),
             work: Some(work),
             traceparent: String::new(),
-            ceremony: Vec::new(),
             ceremony_files: Vec::new(),
         };
         self.assign(assignment::Assignment::Lease(lease)).await;
