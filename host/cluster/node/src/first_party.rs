@@ -9,25 +9,23 @@
 //! The applications and the plugins for Ethereum are registered only when a request names them or lists
 //! all plugins. That may be many starts later, so each has its own marker.
 //!
-//! The node serves requests meanwhile: see `pending`.
-
-mod pending;
+//! The node serves requests meanwhile: see [`Pending`].
 
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
 use aureole_api::{Problem, codes, rest};
 use aureole_gateway::Platform;
 use aureole_ledger::Digest;
+use aureole_relay::{Component, Pending};
 use aureole_verbs::{Caller, Condition, GetPlugin, PutPlugin, SharePlugin};
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::{self, BoxFuture, Shared};
 use tokio_util::sync::CancellationToken;
 
-pub(crate) use self::pending::Pending;
 use crate::config::{Config, Founding, NodeRole};
 use crate::node::StartError;
 
@@ -124,10 +122,10 @@ pub(crate) fn register(
     };
     if marker.exists() {
         tracing::info!("registering the first-party plugins, once for this node");
-        pending.fill(COMPONENTS.iter().map(|(name, _)| *name));
+        pending.fill(COMPONENTS.into_iter());
     }
-    let names = ON_DEMAND.iter().map(|(name, _)| *name);
-    pending.add_on_demand(names.filter(|name| marker.with_extension(name).exists()));
+    let on_demand = ON_DEMAND.iter().copied();
+    pending.add_on_demand(on_demand.filter(|(name, _)| marker.with_extension(name).exists()));
     let all = register_all(platform, administrator, marker, pending.clone());
     tokio::spawn(stop.clone().run_until_cancelled_owned(all));
     let settled = stop.clone().run_until_cancelled_owned(pending.settled());
@@ -140,7 +138,7 @@ async fn register_all(
     marker: PathBuf,
     pending: Pending,
 ) {
-    while let Some((name, component)) = pending.next_due().await.and_then(bundled) {
+    while let Some((name, component)) = pending.next_due().await {
         match register_one(platform.as_ref(), &administrator, component).await {
             Ok(()) => tracing::info!(plugin = name, "a first-party plugin is ready"),
             Err(problem) => tracing::warn!(
@@ -166,50 +164,13 @@ async fn register_all(
 /// The component of the first-party plugin with this name, if this build has it.
 #[must_use]
 pub fn first_party_component(name: &str) -> Option<&'static [u8]> {
-    bundled(name).map(|(_, component)| component)
-}
-
-/// Adds the first-party plugins with these names to a list, as being inspected.
-pub(crate) fn list_unprepared(list: &mut rest::PluginList, names: &[&str]) {
-    let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs() * 1000;
-    for (name, component) in names.iter().copied().filter_map(bundled) {
-        let digest = Digest::of(component).to_string();
-        if let Some(uploaded) = list.plugins.iter_mut().find(|it| it.digest == digest) {
-            uploaded.name = Some(name.to_owned());
-            continue;
-        }
-        list.plugins.push(rest::Plugin {
-            digest,
-            bytes: component.len() as u64,
-            state: rest::PluginState::Inspecting,
-            registered_at: rest::Timestamp::from_millis(now),
-            name: Some(name.to_owned()),
-            task: None,
-            signer: None,
-            version: None,
-            summary: None,
-            backend: None,
-            field: None,
-            params_schema: None,
-            input_schema: None,
-            default_params: None,
-            default_circuit: None,
-            public_inputs: Vec::new(),
-            lints: Vec::new(),
-            problem: None,
-            sharing: None,
-        });
-    }
-    list.plugins.sort_by(|a, b| a.name.cmp(&b.name));
+    let found = all().into_iter().find(|(known, _)| *known == name);
+    found.map(|(_, component)| component)
 }
 
 /// The name and the component of each first-party plugin of this build.
-pub(crate) fn all() -> Vec<(&'static str, &'static [u8])> {
+pub(crate) fn all() -> Vec<Component> {
     [&COMPONENTS, ON_DEMAND].concat()
-}
-
-fn bundled(name: &str) -> Option<(&'static str, &'static [u8])> {
-    all().into_iter().find(|(known, _)| *known == name)
 }
 
 /// Uploads a component, waits for its inspection, and shares it with all tenants.

@@ -16,7 +16,6 @@ mod descriptors;
 mod enrol;
 mod first_key;
 mod first_party;
-mod hot;
 mod init;
 mod link;
 mod log_key;
@@ -29,7 +28,6 @@ mod open_history;
 mod operator;
 pub mod private;
 mod rates;
-mod relay;
 mod restore;
 #[cfg(test)]
 #[path = "../../desk/src/single.rs"]

@@ -20,7 +20,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use aureole_store::{Cache, SharedBlobs};
+use aureole_relay::{AuthCache, Coordinators, Relay};
+use aureole_store::SharedBlobs;
 use aureole_telemetry::Meters;
 use aureole_worker::{ChildCommand, ProversConfig, SandboxesConfig, Setup, Worker, cores};
 use tokio::net::TcpListener;
@@ -32,11 +33,9 @@ use self::gateway::Listeners;
 use crate::certificates::{OwnCertificates, renewal::Renewal};
 use crate::config::{Config, ConfigError, Founding, NodeRole};
 use crate::first_party::{self, Registration};
-use crate::hot::TaskCache;
 use crate::memory;
 use crate::metrics::{self, Sources};
 use crate::private;
-use crate::relay::{AuthCache, Local, Relay};
 use crate::tls::{
     AuthorityError, Identity, IdentityError, PemError, Role, Transport, TransportError, resolve,
 };
@@ -244,10 +243,18 @@ impl Node {
         };
         let gateway_stop = CancellationToken::new();
         let verifier = verifying::of_gateway(&config, local.as_ref(), meters.verify())?;
-        let mut relay = relay(&config, local, transport, cache.clone(), auth_cache);
-        relay.verifier = verifier;
-        relay.certificates = certificates;
-        let relay = Arc::new(relay);
+        let coordinators = match local {
+            Some(local) => Coordinators::Local(local),
+            None => Coordinators::Remote(config.cluster.coordinators.clone()),
+        };
+        let relay = Arc::new(Relay::new(
+            coordinators,
+            transport,
+            auth_cache,
+            cache.clone(),
+            verifier,
+            Box::new(move |checks| certificates.warn(checks)),
+        ));
         if let (Some(member), false) = (&member, config.unsafe_setup) {
             let sharing = ceremony::CeremonySync {
                 coordinator: member.coordinator().clone(),
@@ -270,7 +277,7 @@ impl Node {
             &stop,
         )?;
         let administrator = sources.platform.clone().zip(administrator);
-        let pending = relay.first_party.clone();
+        let pending = relay.first_party().clone();
         let first_party = first_party::register(&config, administrator, pending, &stop);
         let gateway = listeners.map(|listeners| {
             let settings = gateway::settings(&config, &meters, midnight);
@@ -436,24 +443,6 @@ fn resolve_coordinators(config: &Config, transport: &Transport) {
         .chain(&cluster.advertise);
     for endpoint in addresses.filter_map(|address| transport.endpoint(address).ok()) {
         tokio::spawn(async move { resolve(&endpoint).await });
-    }
-}
-
-/// The gateway's relay, with or without a coordinator in the same process.
-fn relay(
-    config: &Config,
-    local: Option<Local>,
-    transport: Transport,
-    cache: Option<Cache>,
-    auth_cache: AuthCache,
-) -> Relay {
-    let hot = TaskCache::new(cache);
-    match local {
-        Some(local) => Relay::with_coordinator(local, transport, hot, auth_cache),
-        None => {
-            let known = config.cluster.coordinators.clone();
-            Relay::standalone(known, transport, hot, auth_cache)
-        }
     }
 }
 

@@ -3,6 +3,7 @@
 //! - Every Rust file has a header and a limited length.
 //! - The top level has only the known names.
 //! - Crates import only what `ARROWS` allows, and each heavy dependency has one owner.
+//! - The command line's shared modules import neither its commands nor their arguments.
 //! - No dependency is older than its safe version, or built twice because tests need more features.
 //! - All parts of a release have the program's version, and every lock file resolves.
 //! - The pages' links lead somewhere, the manual's stay in `docs/`, and every page can be reached from the README.
@@ -232,6 +233,23 @@ const ARROWS: &[(&str, &[&str])] = &[
             "worker-engine",
         ],
     ),
+    (
+        "host/cluster/relay",
+        &[
+            "api",
+            "authority",
+            "channels",
+            "coordinator",
+            "desk",
+            "gateway",
+            "ledger",
+            "oidc",
+            "store",
+            "telemetry",
+            "verbs",
+            "worker-engine",
+        ],
+    ),
     ("host/client", &["api", "text"]),
     ("host/cluster/top", &["client"]),
     ("tests/servers", &[]),
@@ -246,6 +264,7 @@ pub(crate) fn run(workspace: &Path) -> anyhow::Result<()> {
             continue;
         };
         breaches.extend(source_file(file, &text));
+        breaches.extend(command_line_cycle(file, &text));
     }
     for (room, allowed) in ARROWS {
         let manifest = fs::read_to_string(workspace.join(room).join("Cargo.toml"))
@@ -323,6 +342,19 @@ fn source_file(file: &str, text: &str) -> Vec<String> {
         }
     }
     breaches
+}
+
+/// Every command imports the shared modules, so one import in the other direction ties them all into a cycle.
+fn command_line_cycle(file: &str, text: &str) -> Option<String> {
+    let module = file.strip_prefix("host/cli/src/")?;
+    let upper = ["arguments", "commands"];
+    if upper.iter().any(|name| module.starts_with(name)) {
+        return None;
+    }
+    // The imports of a test module are indented.
+    let is_imported = |name: &&str| text.contains(&format!("\nuse crate::{name}"));
+    let name = upper.into_iter().find(is_imported)?;
+    Some(format!("{file}: imports `{name}`; move what both need into a shared module"))
 }
 
 /// The folders of the workspace's crates.

@@ -1,16 +1,18 @@
 //! A gateway's authentication and rate limit settings.
 
+#[cfg(test)]
+mod grants_tests;
+
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::PathBuf;
 
 use aureole_gateway::KeyHash;
 use aureole_ledger::{Role, TenantId};
 use aureole_oidc::{Issuer, Rules};
+use aureole_relay::{Grants, TenantRule, Tokens};
 use serde::{Deserialize, Serialize};
 
 use super::{Config, ConfigError};
-use crate::relay::{Grants, TenantRule, Tokens};
 
 /// Access to the API. Only the administrator's first key is configured. All other keys are created
 /// with it and stored by the coordinators.
@@ -147,7 +149,7 @@ impl Config {
         let text = match (&self.access.bootstrap_key, &self.access.bootstrap_key_file) {
             (Some(_), Some(_)) => return Err(wrong("is given twice")),
             (Some(text), None) => text.clone(),
-            (None, Some(path)) => fs::read_to_string(path).map_err(|source| ConfigError::Read {
+            (None, Some(path)) => aureole_text::read(path).map_err(|source| ConfigError::Read {
                 path: path.clone(),
                 source,
             })?,
@@ -195,7 +197,7 @@ mod tests {
         let hash = key.hash().to_string();
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("hash");
-        std::fs::write(&file, format!("{hash}\n")).unwrap();
+        std::fs::write(&file, format!("\u{feff}{hash}\r\n")).unwrap();
         let configured = |text: Option<&str>, file: Option<&Path>| {
             let mut config = Config::default();
             config.access.bootstrap_key = text.map(str::to_owned);

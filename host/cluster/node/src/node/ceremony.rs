@@ -13,13 +13,12 @@ use std::time::Duration;
 
 use aureole_coordinator::Coordinator;
 use aureole_ledger::CeremonyParams;
+use aureole_relay::Relay;
 use aureole_store::{BLOB_BYTES_MAX, Digest, SharedBlobs};
 use aureole_telemetry::causes;
 use aureole_verbs::{KeepCeremony, KeepParams};
 use aureole_worker_engine::{CeremonyFile, ceremony_files, fetch_ceremony};
 use tokio_util::sync::CancellationToken;
-
-use crate::relay::Relay;
 
 /// How often the folder and the ledger are compared. Short, because a plugin upload often follows
 /// an import at once.

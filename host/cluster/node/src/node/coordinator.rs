@@ -18,6 +18,7 @@ use aureole_coordinator::receipts::{
 };
 use aureole_coordinator::{Coordinator, Speeds, SystemClock};
 use aureole_receipts::SignerKey;
+use aureole_relay::{DeskService, Local};
 use aureole_store::{Cache, Depot, DepotConfig, InputVault, SharedBlobs};
 use aureole_telemetry::Meters;
 use aureole_webhooks::{Dispatcher, Sender, SystemResolver};
@@ -49,7 +50,6 @@ use crate::log_key;
 use crate::metrics::MemberSource;
 use crate::open_history::open_history;
 use crate::post::{self, LedgerOutbox};
-use crate::relay::{DeskService, Local};
 use crate::restore::{self, Hold, HoldGuard};
 use crate::secret::Secret;
 use crate::tls::{Guard, Role, Transport};

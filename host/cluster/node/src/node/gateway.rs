@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use aureole_gateway::limits::json_in_flight_within;
 use aureole_gateway::{Limiter, MemoryLimiter, Rates};
+use aureole_relay::Relay;
 use aureole_store::Cache;
 use aureole_telemetry::Meters;
 use tokio::net::TcpListener;
@@ -16,7 +17,6 @@ use tokio_util::sync::CancellationToken;
 use super::{StartError, address_of, bind, midnight};
 use crate::config::{Config, NodeRole};
 use crate::rates::SharedLimiter;
-use crate::relay::Relay;
 use crate::tls::ApiCertificate;
 use crate::{descriptors, first_party, memory};
 

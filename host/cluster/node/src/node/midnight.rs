@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use aureole_api::rest::{PluginRef, PluginState, Sharing};
 use aureole_gateway::{Fallback, MidnightNode, Platform};
 use aureole_ledger::Digest;
+use aureole_relay::Relay;
 use aureole_verbs::{Availability, Caller, GetPlugin, WantMidnightParams};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -18,7 +19,6 @@ use crate::config::{Config, Midnight};
 use crate::first_party::register_one;
 use crate::health::WORKERS;
 use crate::midnight::{BUILT_IN, ZKIR, downloads::Downloads, fallback::HttpFallback, has_ledger_8};
-use crate::relay::Relay;
 
 /// The pause between two looks at a running download.
 const DOWNLOAD_LOOK: Duration = Duration::from_millis(200);

@@ -1,5 +1,6 @@
 //! Sets up the child processes that verify callers' proofs. Each starts at its first use.
 
+use aureole_relay::{CircuitFiles, GatewayVerifier, Local};
 use aureole_store::{Depot, DepotConfig, SharedBlobs};
 use aureole_telemetry::VerifyMeters;
 use aureole_worker_engine::{Provers, ProversConfig, cores};
@@ -7,7 +8,6 @@ use aureole_worker_engine::{Provers, ProversConfig, cores};
 use super::{StartError, provers_config};
 use crate::config::{Config, NodeRole};
 use crate::desk::verdicts::Verifications;
-use crate::relay::{CircuitFiles, GatewayVerifier, Local};
 use crate::verifier::ChildVerifier;
 
 /// A child gets the usual key cache divided by this. Callers rarely use many circuits, and rebuilding a verifying key

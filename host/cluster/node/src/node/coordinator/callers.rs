@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use aureole_coordinator::{Coordinator, Trouble};
+use aureole_relay::BYTES_HEADER;
 use tonic::service::Interceptor;
 use tonic::{Request, Status};
 
-use crate::relay::BYTES_HEADER;
 use crate::tls::Guard;
 
 /// The workers' guard, which also reads what an admitted worker says about its connections.

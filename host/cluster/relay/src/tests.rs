@@ -18,14 +18,24 @@ use aureole_api::internal::v1::desk_server::{self, DeskServer};
 use aureole_api::internal::v1::{self, verb_reply};
 use aureole_api::rest::{Health, TaskState, TenantRequest};
 use aureole_api::{Problem, codes};
+use aureole_authority::Transport;
 use aureole_coordinator::blobs::{KeyRing, Links, Upkeep};
 use aureole_coordinator::receipts::{CheckpointSigner, CopyCheck};
 use aureole_coordinator::{Coordinator, NoDialer, SystemClock};
+use aureole_desk::check::Checker;
+use aureole_desk::history::History;
+use aureole_desk::secret::Secret;
+use aureole_desk::signers::Signers;
+use aureole_desk::verdicts::Verifications;
+use aureole_desk::verifier::ChildVerifier;
+use aureole_desk::{Desk, Stores};
 use aureole_gateway::Platform as _;
 use aureole_ledger::commands;
 use aureole_ledger::{Digest, KeyId, KeyRecord, Outcome, Role, TaskId, TenantId};
 use aureole_receipts::SignerKey;
-use aureole_store::{ArchivedTask, Depot, InputVault, SharedBlobs};
+use aureole_store::{
+    ArchivePlace, ArchivedTask, Depot, InputVault, Retention, SharedBlobs, open_archive,
+};
 use aureole_verbs::{
     Caller, CancelTask, Condition, Credential, GetTask, KeyHash, Perform as _, PutTenant,
     entity_tag,
@@ -40,16 +50,7 @@ use tokio_stream::wrappers::TcpListenerStream;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::retries::ANSWER_WITHIN;
-use super::{AuthCache, Local, Relay};
-use crate::config::Config;
-use crate::desk::check::Checker;
-use crate::desk::verdicts::Verifications;
-use crate::desk::{Desk, Stores};
-use crate::hot::TaskCache;
-use crate::open_history::open_history;
-use crate::secret::Secret;
-use crate::tls::Transport;
-use crate::verifier::ChildVerifier;
+use super::{AuthCache, Coordinators, Local, Relay};
 
 /// The promised response time of a verb that does not wait.
 const PROMISED: Duration = Duration::from_secs(8);
@@ -225,11 +226,18 @@ fn good() -> KeyHash {
 
 fn relay(coordinators: &[SocketAddr]) -> Relay {
     let coordinators = coordinators.iter().map(SocketAddr::to_string).collect();
-    Relay::standalone(
+    relay_to(Coordinators::Remote(coordinators))
+}
+
+fn relay_to(coordinators: Coordinators) -> Relay {
+    let no_warnings = Box::new(|_: &mut Vec<_>| {});
+    Relay::new(
         coordinators,
         Transport::Plain,
-        TaskCache::new(None),
         AuthCache::default(),
+        None,
+        None,
+        no_warnings,
     )
 }
 
@@ -370,16 +378,15 @@ async fn behind(leader: SocketAddr) -> (Local, TempDir) {
         Arc::new(NoDialer),
     );
     let coordinator = coordinator.await.unwrap();
-    let config = Config {
-        data_dir: folder.path().to_owned(),
-        ..Config::default()
-    };
+    let archive = ArchivePlace::File(place("archive.sqlite"));
+    let archive = open_archive(&archive).await.unwrap();
+    let file = archive.as_file().cloned();
     let stores = Stores {
         depot: depot.clone(),
         disk,
         upkeep: watch::channel(Upkeep::default()).1,
         keys,
-        history: open_history(&config, None).await.unwrap(),
+        history: History::new(archive, file, Retention::default(), 10, 100, None),
     };
     let signer = SignerKey::from_seed("tests", &[7; 32]).unwrap();
     let sandboxes = SandboxesConfig::new(command, place("code"));
@@ -398,7 +405,7 @@ async fn behind(leader: SocketAddr) -> (Local, TempDir) {
             CopyCheck::open(place("log.birth")),
         ),
         Secret::open(&place("secret")).unwrap(),
-        config.plugins.signers().unwrap(),
+        Signers::new(&[], false).unwrap(),
         Checker::new(sandboxes, provers),
     );
     let local = Local {
@@ -446,12 +453,7 @@ async fn a_member_that_is_behind_asks_the_leader_before_it_refuses_a_key() {
         assert!(!matches!(created, Outcome::Refused(_)), "{created:?}");
     }
     let coordinator = local.coordinator.clone();
-    let relay = Relay::with_coordinator(
-        local,
-        Transport::Plain,
-        TaskCache::new(None),
-        AuthCache::default(),
-    );
+    let relay = relay_to(Coordinators::Local(local));
     let client = IpAddr::from([203, 0, 113, 9]);
     let let_in = relay.authenticate(&good(), client).await;
     assert_eq!(let_in, Ok(Some(caller())));

@@ -7,7 +7,7 @@
 //! every caller again. Lookups of invalid keys are rate-limited by client address (see
 //! `unknown_keys`).
 //!
-//! Cached answers (see `hot`) go only to callers whose credential is still valid in the local copy
+//! Cached answers (see `task_cache`) go only to callers whose credential is still valid in the local copy
 //! of the ledger, or was valid at the leader a moment ago.
 
 use std::collections::BTreeMap;
@@ -34,7 +34,7 @@ type Lookup = tokio::sync::OnceCell<Result<Option<Caller>, Problem>>;
 
 /// Authenticates callers without asking the leader, where possible.
 #[derive(Debug, Default)]
-pub(crate) struct AuthCache {
+pub struct AuthCache {
     bootstrap: Option<KeyHash>,
     tokens: Option<Tokens>,
     remembered: Mutex<BTreeMap<KeyId, CachedCaller>>,
@@ -56,7 +56,9 @@ struct CachedCaller {
 // === impl AuthCache ===
 
 impl AuthCache {
-    pub(crate) fn new(bootstrap: Option<KeyHash>, tokens: Option<Tokens>) -> Self {
+    /// Takes the hash of the administrator's first key, and the checker of tokens.
+    #[must_use]
+    pub fn new(bootstrap: Option<KeyHash>, tokens: Option<Tokens>) -> Self {
         Self {
             bootstrap,
             tokens,
@@ -92,7 +94,7 @@ impl AuthCache {
     }
 
     /// The caller for the administrator's first key, if this process is configured with its hash.
-    pub(crate) fn administrator(&self) -> Option<Caller> {
+    pub fn administrator(&self) -> Option<Caller> {
         self.bootstrap.map(|first| Caller {
             tenant: TenantId::default(),
             role: Role::Admin,

@@ -24,7 +24,8 @@ const FOLDER_BYTES_MAX: u64 = 256 << 20;
 pub(super) type Failure = Box<dyn Error + Send + Sync>;
 
 /// A gateway's cache of these files. Each is stored under its digest, and checked when it is read.
-pub(crate) struct CircuitFiles {
+#[derive(Debug)]
+pub struct CircuitFiles {
     depot: Depot,
     ceremony_dir: PathBuf,
     /// Held during a download, so that only one file is in memory.
@@ -32,7 +33,9 @@ pub(crate) struct CircuitFiles {
 }
 
 impl CircuitFiles {
-    pub(crate) fn new(depot: Depot, ceremony_dir: PathBuf) -> Self {
+    /// Keeps downloads in `depot`, and gives the children a ceremony's parameters in `ceremony_dir`.
+    #[must_use]
+    pub fn new(depot: Depot, ceremony_dir: PathBuf) -> Self {
         Self {
             depot,
             ceremony_dir,

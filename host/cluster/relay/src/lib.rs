@@ -17,10 +17,12 @@
 mod auth_cache;
 mod circuit_files;
 mod error;
+mod first_party;
 mod probe;
 mod remote;
 mod retries;
 mod service;
+mod task_cache;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -30,100 +32,104 @@ mod verifying;
 use std::any::Any;
 use std::fmt;
 use std::net::IpAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use aureole_api::leader::LeaderSearch;
 use aureole_api::{Problem, codes, rest};
+use aureole_authority::Transport;
 use aureole_coordinator::Coordinator;
+use aureole_desk::Desk;
+use aureole_desk::admin::HELD;
+use aureole_desk::health;
 use aureole_gateway::Platform;
+use aureole_store::Cache;
 use aureole_verbs::{Caller, Gateway, KeyHash, Perform, Principal, Verb};
 
-pub(crate) use auth_cache::AuthCache;
-pub(crate) use circuit_files::CircuitFiles;
-pub(crate) use remote::BYTES_HEADER;
-pub(crate) use service::DeskService;
-pub(crate) use tokens::{Grants, TenantRule, Tokens};
-pub(crate) use verifying::GatewayVerifier;
+pub use auth_cache::AuthCache;
+pub use circuit_files::CircuitFiles;
+pub use first_party::{Component, Pending};
+pub use remote::BYTES_HEADER;
+pub use service::DeskService;
+pub use tokens::{Grants, TenantRule, Tokens};
+pub use verifying::GatewayVerifier;
 
 use self::error::RelayError;
+use self::first_party::list_unprepared;
 use self::probe::LeaderProbe;
 use self::remote::Remote;
 use self::retries::{Retries, Wait, travel_time};
-use crate::certificates::OwnCertificates;
-use crate::desk::Desk;
-use crate::desk::admin::HELD;
-use crate::first_party::{Pending, list_unprepared};
-use crate::health;
-use crate::hot::TaskCache;
-use crate::tls::Transport;
+use self::task_cache::TaskCache;
 
 /// The desk and the coordinator of this process.
-#[derive(Clone)]
-pub(crate) struct Local {
-    pub(crate) desk: Desk,
-    pub(crate) coordinator: Coordinator,
+#[derive(Clone, Debug)]
+pub struct Local {
+    /// The desk.
+    pub desk: Desk,
+    /// The coordinator.
+    pub coordinator: Coordinator,
     /// This member's id.
-    pub(crate) member: u64,
+    pub member: u64,
 }
 
+/// How a relay finds the leader.
+#[derive(Debug)]
+pub enum Coordinators {
+    /// This process has a coordinator, which knows the leader.
+    Local(Local),
+    /// The relay searches for the leader at these addresses.
+    Remote(Vec<String>),
+}
+
+/// Adds this process's own warnings to its health checks.
+pub type AddWarnings = Box<dyn Fn(&mut Vec<rest::Check>) + Send + Sync>;
+
 /// Sends the gateway's verbs to the leader.
-pub(crate) struct Relay {
+pub struct Relay {
     local: Option<Local>,
     remote: Remote,
     probe: LeaderProbe,
     task_cache: TaskCache,
     auth_cache: AuthCache,
-    /// The first-party plugins that this process has yet to register.
-    pub(crate) first_party: Pending,
+    first_party: Pending,
     /// Set if this process verifies its callers' proofs.
-    pub(crate) verifier: Option<GatewayVerifier>,
-    /// This process's certificates, for its health.
-    pub(crate) certificates: Arc<OwnCertificates>,
+    verifier: Option<GatewayVerifier>,
+    add_warnings: AddWarnings,
 }
 
 // === impl Relay ===
 
 impl Relay {
-    /// Creates a relay for a process that has a coordinator, which knows the leader.
-    pub(crate) fn with_coordinator(
-        local: Local,
+    /// Creates a relay. With a `cache` it serves finished tasks from there, and with a `verifier` it
+    /// verifies its callers' proofs.
+    #[must_use]
+    pub fn new(
+        coordinators: Coordinators,
         transport: Transport,
-        task_cache: TaskCache,
         auth_cache: AuthCache,
+        cache: Option<Cache>,
+        verifier: Option<GatewayVerifier>,
+        add_warnings: AddWarnings,
     ) -> Self {
-        let remote = Remote::new(transport, LeaderSearch::new(Vec::new()));
+        let (local, addresses) = match coordinators {
+            Coordinators::Local(local) => (Some(local), Vec::new()),
+            Coordinators::Remote(addresses) => (None, addresses),
+        };
         Self {
-            local: Some(local),
-            remote,
+            local,
+            remote: Remote::new(transport, LeaderSearch::new(addresses)),
             probe: LeaderProbe::default(),
-            task_cache,
+            task_cache: TaskCache::new(cache),
             auth_cache,
             first_party: Pending::default(),
-            verifier: None,
-            certificates: Arc::default(),
+            verifier,
+            add_warnings,
         }
     }
 
-    /// Creates a relay for a process without a coordinator. It searches for the leader at these
-    /// addresses.
-    pub(crate) fn standalone(
-        coordinators: Vec<String>,
-        transport: Transport,
-        task_cache: TaskCache,
-        auth_cache: AuthCache,
-    ) -> Self {
-        Self {
-            local: None,
-            remote: Remote::new(transport, LeaderSearch::new(coordinators)),
-            probe: LeaderProbe::default(),
-            task_cache,
-            auth_cache,
-            first_party: Pending::default(),
-            verifier: None,
-            certificates: Arc::default(),
-        }
+    /// The first-party plugins that this process has yet to register.
+    pub fn first_party(&self) -> &Pending {
+        &self.first_party
     }
 
     /// The desk of this process, if it has one.
@@ -131,8 +137,11 @@ impl Relay {
         self.local.as_ref()
     }
 
-    /// Reports a ceremony's parameters to the leader.
-    pub(crate) async fn tell_leader<V: Verb<Gateway>>(&self, verb: V) -> Result<V::Answer, Problem>
+    /// Sends a verb of this process itself to the leader.
+    ///
+    /// # Errors
+    /// The leader's refusal, or `node.no_leader`.
+    pub async fn tell_leader<V: Verb<Gateway>>(&self, verb: V) -> Result<V::Answer, Problem>
     where
         Desk: Perform<V, Gateway>,
     {
@@ -316,7 +325,7 @@ impl Platform for Relay {
         let leader_report = self.leader_report().await;
         let local = self.local().map(|local| (&local.desk, local.member));
         let mut health = health::of(local, &leader_report, self.task_cache.state().await).await;
-        self.certificates.warn(&mut health.checks);
+        (self.add_warnings)(&mut health.checks);
         health
     }
 }

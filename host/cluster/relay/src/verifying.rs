@@ -8,10 +8,13 @@
 
 use std::any::Any;
 use std::collections::BTreeMap;
+use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use aureole_api::{Problem, codes};
+use aureole_desk::questions::Question;
+use aureole_desk::verdicts::Verifications;
 use aureole_ledger::{Digest, KeyId, TenantId};
 use aureole_telemetry::causes;
 use aureole_verbs::{
@@ -21,8 +24,6 @@ use futures::future::BoxFuture;
 use tokio::sync::OnceCell;
 
 use super::{CircuitFiles, Relay};
-use crate::desk::questions::Question;
-use crate::desk::verdicts::Verifications;
 
 /// The largest k that a gateway verifies. A larger key takes minutes and gigabytes, which only the leader spends.
 const K_MAX: u32 = 16;
@@ -48,7 +49,8 @@ type KeyCheck = OnceCell<Result<(), Instant>>;
 /// A verb's answer, or `None` if the leader must give it.
 type LocalAnswer = Result<Option<Box<dyn Any + Send>>, Problem>;
 
-pub(crate) struct GatewayVerifier {
+/// Verifies callers' proofs in this process's children.
+pub struct GatewayVerifier {
     verifications: Verifications,
     /// `None` beside a coordinator, which has all files.
     files: Option<CircuitFiles>,
@@ -78,7 +80,9 @@ impl Relay {
 }
 
 impl GatewayVerifier {
-    pub(crate) fn new(verifications: Verifications, files: Option<CircuitFiles>) -> Self {
+    /// Needs `files` unless this process has a coordinator.
+    #[must_use]
+    pub fn new(verifications: Verifications, files: Option<CircuitFiles>) -> Self {
         Self {
             verifications,
             files,
@@ -213,6 +217,12 @@ impl GatewayVerifier {
                 Ok(Err(Instant::now()))
             }
         }
+    }
+}
+
+impl fmt::Debug for GatewayVerifier {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("GatewayVerifier").finish_non_exhaustive()
     }
 }
 

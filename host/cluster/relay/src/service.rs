@@ -10,6 +10,7 @@ use aureole_api::internal::v1::{self, blob_part, upload_part, verb_reply};
 use aureole_api::rest::ComponentSignature;
 use aureole_api::{Problem, codes};
 use aureole_coordinator::Work;
+use aureole_desk::COMPONENT_BYTES_MAX;
 use aureole_telemetry::{TRACEPARENT, adopt, is_on};
 use aureole_verbs::{Caller, PutPlugin, WireAnswer, name_of, perform_sent};
 use futures::stream::Empty;
@@ -19,14 +20,13 @@ use tracing::{Instrument as _, Span};
 
 use super::Local;
 use super::remote::{MESSAGE_BYTES_MAX, PART_BYTES};
-use crate::desk::COMPONENT_BYTES_MAX;
 
 /// Most uploads held in memory at once, at up to 8 MiB each. Further uploads wait.
 const UPLOADS_MAX: usize = 8;
 
 /// Serves the desk of this member.
-#[derive(Clone)]
-pub(crate) struct DeskService {
+#[derive(Clone, Debug)]
+pub struct DeskService {
     local: Local,
     uploads: Arc<tokio::sync::Semaphore>,
 }
@@ -37,7 +37,7 @@ type BlobPartStream = Pin<Box<dyn Stream<Item = Result<v1::BlobPart, Status>> + 
 
 impl DeskService {
     /// Creates the service with its limits on message size.
-    pub(crate) fn server(local: Local) -> DeskServer<Self> {
+    pub fn server(local: Local) -> DeskServer<Self> {
         let uploads = Arc::new(tokio::sync::Semaphore::new(UPLOADS_MAX));
         DeskServer::new(Self { local, uploads })
             .max_decoding_message_size(MESSAGE_BYTES_MAX)

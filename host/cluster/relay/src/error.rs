@@ -4,12 +4,12 @@ use std::error::Error as _;
 
 use aureole_api::leader::Redirect;
 use aureole_api::{Problem, codes};
+use aureole_authority::explain;
 use aureole_channels::is_connection_failure;
 use tonic::{Code, Status};
 
 use super::remote::MESSAGE_BYTES_MAX;
 use super::service::UNKNOWN_VERB;
-use crate::tls::explain;
 
 /// Why one try failed.
 #[derive(Debug, thiserror::Error)]

@@ -7,6 +7,7 @@ use aureole_api::Problem;
 use aureole_api::internal::v1::desk_client::DeskClient;
 use aureole_api::internal::v1::{self, blob_part, upload_part, verb_reply};
 use aureole_api::leader::{LeaderSearch, Redirect};
+use aureole_authority::Transport;
 use aureole_channels::{Channel, Channels};
 use aureole_ledger::Digest;
 use aureole_telemetry::TRACEPARENT;
@@ -15,7 +16,6 @@ use bytes::Bytes;
 use tonic::{Response, Status};
 
 use super::RelayError;
-use crate::tls::Transport;
 
 /// Largest message: a task with its proof, or a call with an input of 8 MiB in which every byte may
 /// be escaped.
@@ -41,7 +41,7 @@ const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(2);
 const BULK_BYTES: usize = 256 << 10;
 
 /// The header that announces the size of such a request, so that the leader can tell whether it arrives late.
-pub(crate) const BYTES_HEADER: &str = "aureole-bytes";
+pub const BYTES_HEADER: &str = "aureole-bytes";
 
 /// Calls coordinators' desks.
 pub(super) struct Remote {

@@ -1,22 +1,27 @@
 //! The first-party plugins that a new node has not prepared yet. A request for one moves it to the
 //! front, and waits for it.
 
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
-use aureole_api::rest::PluginRef;
+use aureole_api::rest::{self, PluginRef};
 use aureole_api::{Problem, codes};
+use aureole_ledger::Digest;
 use tokio::sync::watch;
 
 /// How long a request waits. Clients give up on a silent node after half a minute.
 const REQUEST_WAIT: Duration = Duration::from_secs(25);
 
+/// A first-party plugin's name and bytes.
+pub type Component = (&'static str, &'static [u8]);
+
 /// The unprepared plugins, in the order of preparation; clones share them.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Pending(watch::Sender<Vec<Entry>>);
+pub struct Pending(watch::Sender<Vec<Entry>>);
 
 #[derive(Debug)]
 struct Entry {
     name: &'static str,
+    bytes: &'static [u8],
     is_wanted: bool,
     /// Whether the list of all plugins was requested.
     is_listed: bool,
@@ -25,6 +30,10 @@ struct Entry {
 }
 
 impl Entry {
+    fn component(&self) -> Component {
+        (self.name, self.bytes)
+    }
+
     fn is_due(&self) -> bool {
         self.is_wanted || self.is_listed || !self.on_demand
     }
@@ -33,44 +42,48 @@ impl Entry {
 // === impl Pending ===
 
 impl Pending {
-    pub(super) fn fill(&self, names: impl Iterator<Item = &'static str>) {
-        let entry = |name| Entry {
+    /// Sets the plugins that are prepared without a request.
+    pub fn fill(&self, plugins: impl Iterator<Item = Component>) {
+        let entry = |(name, bytes)| Entry {
             name,
+            bytes,
             is_wanted: false,
             is_listed: false,
             on_demand: false,
         };
-        self.0.send_replace(names.map(entry).collect());
+        self.0.send_replace(plugins.map(entry).collect());
     }
 
-    pub(super) fn add_on_demand(&self, names: impl Iterator<Item = &'static str>) {
-        let entry = |name| Entry {
+    /// Adds plugins that are prepared only when a request names or lists them.
+    pub fn add_on_demand(&self, plugins: impl Iterator<Item = Component>) {
+        let entry = |(name, bytes)| Entry {
             name,
+            bytes,
             is_wanted: false,
             is_listed: false,
             on_demand: true,
         };
-        self.0.send_modify(|all| all.extend(names.map(entry)));
+        self.0.send_modify(|all| all.extend(plugins.map(entry)));
     }
 
     /// Returns the plugin to prepare next.
-    fn next(&self) -> Option<&'static str> {
+    fn next(&self) -> Option<Component> {
         self.0
             .borrow()
             .iter()
             .find(|entry| entry.is_due())
-            .map(|entry| entry.name)
+            .map(Entry::component)
     }
 
     /// Waits for a plugin to prepare. Returns `None` when all are prepared.
-    pub(super) async fn next_due(&self) -> Option<&'static str> {
+    pub async fn next_due(&self) -> Option<Component> {
         self.until(|all| all.is_empty() || all.iter().any(Entry::is_due))
             .await;
         self.next()
     }
 
     /// Waits until only plugins on demand are left.
-    pub(super) async fn settled(self) {
+    pub async fn settled(self) {
         self.until(|all| all.iter().all(|entry| entry.on_demand))
             .await;
     }
@@ -80,15 +93,15 @@ impl Pending {
         let _ = self.0.subscribe().wait_for(|all| holds(all)).await;
     }
 
-    /// Has the plugins on demand prepared too, after the others. Returns the names of all that are pending.
-    pub(crate) fn want_all(&self) -> Vec<&'static str> {
+    /// Has the plugins on demand prepared too, after the others. Returns all that are pending.
+    pub(crate) fn want_all(&self) -> Vec<Component> {
         self.0
             .send_modify(|all| all.iter_mut().for_each(|entry| entry.is_listed = true));
-        self.0.borrow().iter().map(|entry| entry.name).collect()
+        self.0.borrow().iter().map(Entry::component).collect()
     }
 
     /// Counts the plugins that are prepared without a request.
-    pub(super) fn count_at_start(&self) -> usize {
+    pub fn count_at_start(&self) -> usize {
         self.0
             .borrow()
             .iter()
@@ -97,7 +110,7 @@ impl Pending {
     }
 
     /// Notes that a plugin is ready or was refused, and lets its requests go on.
-    pub(super) fn finish(&self, name: &str) {
+    pub fn finish(&self, name: &str) {
         self.0
             .send_modify(|all| all.retain(|entry| entry.name != name));
     }
@@ -139,6 +152,40 @@ impl Pending {
     }
 }
 
+/// Adds first-party plugins to a list, as being inspected.
+pub(crate) fn list_unprepared(list: &mut rest::PluginList, unprepared: &[Component]) {
+    let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs() * 1000;
+    for &(name, component) in unprepared {
+        let digest = Digest::of(component).to_string();
+        if let Some(uploaded) = list.plugins.iter_mut().find(|it| it.digest == digest) {
+            uploaded.name = Some(name.to_owned());
+            continue;
+        }
+        list.plugins.push(rest::Plugin {
+            digest,
+            bytes: component.len() as u64,
+            state: rest::PluginState::Inspecting,
+            registered_at: rest::Timestamp::from_millis(now),
+            name: Some(name.to_owned()),
+            task: None,
+            signer: None,
+            version: None,
+            summary: None,
+            backend: None,
+            field: None,
+            params_schema: None,
+            input_schema: None,
+            default_params: None,
+            default_circuit: None,
+            public_inputs: Vec::new(),
+            lints: Vec::new(),
+            problem: None,
+            sharing: None,
+        });
+    }
+    list.plugins.sort_by(|a, b| a.name.cmp(&b.name));
+}
+
 #[cfg(test)]
 mod tests {
     //! The order of preparation, and what requests wait for.
@@ -148,9 +195,13 @@ mod tests {
 
     use super::*;
 
+    fn empty(name: &'static str) -> Component {
+        (name, &[])
+    }
+
     fn three() -> Pending {
         let pending = Pending::default();
-        pending.fill(["merkle", "preimage", "range"].into_iter());
+        pending.fill(["merkle", "preimage", "range"].map(empty).into_iter());
         pending
     }
 
@@ -160,10 +211,10 @@ mod tests {
         let mut request = Box::pin(pending.wait(Some(&range)));
         let mut list = Box::pin(pending.wait(None));
         assert!(request.as_mut().now_or_never().is_none());
-        assert_eq!(pending.next(), Some("range"));
+        assert_eq!(pending.next(), Some(empty("range")));
         pending.finish("range");
         request.await.unwrap();
-        assert_eq!(pending.next(), Some("merkle"));
+        assert_eq!(pending.next(), Some(empty("merkle")));
         assert!(list.as_mut().now_or_never().is_none());
         let other = "other".parse().unwrap();
         pending.wait(Some(&other)).now_or_never().unwrap().unwrap();

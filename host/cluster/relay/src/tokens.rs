@@ -9,14 +9,14 @@ use aureole_api::{Problem, codes};
 use aureole_oidc::{CheckError, Issuer, Refusal};
 use aureole_verbs::Caller;
 
-pub(crate) use grants::{Grants, TenantRule};
+pub use grants::{Grants, TenantRule};
 
 /// Retry-After, in seconds, when a token could not be checked.
 const ASK_AGAIN: u32 = 10;
 
 /// Checks tokens against their issuer.
 #[derive(Debug)]
-pub(crate) struct Tokens {
+pub struct Tokens {
     issuer: Issuer,
     grants: Grants,
 }
@@ -24,7 +24,9 @@ pub(crate) struct Tokens {
 // === impl Tokens ===
 
 impl Tokens {
-    pub(crate) const fn new(issuer: Issuer, grants: Grants) -> Self {
+    /// Accepts the tokens of `issuer`, and maps them to callers by `grants`.
+    #[must_use]
+    pub const fn new(issuer: Issuer, grants: Grants) -> Self {
         Self { issuer, grants }
     }
 

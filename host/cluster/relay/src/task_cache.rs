@@ -4,7 +4,7 @@
 //! cached copy is as good as the leader's answer, and is served even while there is no leader.
 //!
 //! Each entry is keyed by the credential that read it, so a caller gets only what the leader has shown it. It is
-//! served only while that credential is valid (see `relay::auth_cache`). An entry holds the API's document, never an
+//! served only while that credential is valid (see `auth_cache`). An entry holds the API's document, never an
 //! input.
 
 use std::any::Any;

@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use aureole_api::rest::Check;
+use aureole_desk::health::LeaderReport;
 use aureole_verbs::{Gateway, GetChecks};
 use tokio::sync::Mutex;
 
 use super::Relay;
-use crate::health::LeaderReport;
 
 /// How long a result is reused, so that the probes of several load balancers cause one request a
 /// second.
