@@ -15,7 +15,7 @@ use aureole_verbs::{Answer as _, Blob, Principal, PutPlugin, Verb, WireAnswer};
 use bytes::Bytes;
 use tonic::{Response, Status};
 
-use super::RelayError;
+use super::error::RelayError;
 
 /// Largest message: a task with its proof, or a call with an input of 8 MiB in which every byte may
 /// be escaped.

@@ -7,14 +7,13 @@
 //! served only while that credential is valid (see `auth_cache`). An entry holds the API's document, never an
 //! input.
 
-use std::any::Any;
 use std::error::Error;
 use std::time::Duration;
 
 use aureole_api::rest;
 use aureole_ledger::{Digest, TaskId};
 use aureole_store::Cache;
-use aureole_verbs::{Blob, Caller, EraseTask, GetProof, GetTask, Verb};
+use aureole_verbs::{Blob, Caller};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
@@ -36,31 +35,8 @@ impl TaskCache {
         Self(cache)
     }
 
-    /// Whether answers to this verb are cached.
-    pub(crate) fn may_have<V: Verb>(_: &V) -> bool {
-        [<GetTask as Verb>::NAME, <GetProof as Verb>::NAME].contains(&V::NAME)
-    }
-
-    /// Returns the cached answer to a verb, if this caller read it recently.
-    pub(crate) async fn answer<V: Verb>(&self, caller: &Caller, verb: &V) -> Option<V::Answer> {
-        let verb: &(dyn Any + Send + Sync) = verb;
-        if let Some(GetTask { task, .. }) = verb.downcast_ref() {
-            return cast(self.task(caller, *task).await?);
-        }
-        let GetProof { task } = verb.downcast_ref()?;
-        cast(self.proof(caller, *task).await?)
-    }
-
-    /// Returns the task in an answer to `GetTask`, the only answer that is stored.
-    pub(crate) fn whole_task<V: Verb>(answer: &V::Answer) -> Option<&rest::Task> {
-        let answer: &dyn Any = answer;
-        answer
-            .downcast_ref()
-            .filter(|_| V::NAME == <GetTask as Verb>::NAME)
-    }
-
     /// Returns a finished task that this caller read recently.
-    async fn task(&self, caller: &Caller, id: TaskId) -> Option<rest::Task> {
+    pub(crate) async fn task(&self, caller: &Caller, id: TaskId) -> Option<rest::Task> {
         let cache = self.0.as_ref()?;
         let (name, mark) = (name(caller, id), erased_name(id));
         match tokio::try_join!(cache.document(&name), cache.document(&mark)) {
@@ -75,7 +51,7 @@ impl TaskCache {
     }
 
     /// Returns the proof of a cached task.
-    async fn proof(&self, caller: &Caller, id: TaskId) -> Option<Blob> {
+    pub(crate) async fn proof(&self, caller: &Caller, id: TaskId) -> Option<Blob> {
         let proof = self.task(caller, id).await?.proof?;
         let bytes = STANDARD.decode(proof.base64?).ok()?;
         let digest = proof.digest.parse().ok()?;
@@ -104,12 +80,6 @@ impl TaskCache {
         });
     }
 
-    /// Returns the task that a verb erases, if it does.
-    pub(crate) fn erased_by<V: Verb>(verb: &V) -> Option<TaskId> {
-        let verb: &dyn Any = verb;
-        verb.downcast_ref().map(|EraseTask { task }| *task)
-    }
-
     /// Hides the copies of an erased task from all gateways, whichever credentials they belong to.
     pub(crate) async fn hide(&self, id: TaskId) {
         let Some(cache) = &self.0 else { return };
@@ -127,13 +97,6 @@ impl TaskCache {
         let cache = self.0.as_ref()?;
         Some(cache.ping().await.map_err(|error| error.to_string()))
     }
-}
-
-/// Casts a value to `U`. `None` unless `T` and `U` are the same type.
-fn cast<T: 'static, U: 'static>(value: T) -> Option<U> {
-    let mut value = Some(value);
-    let value: &mut dyn Any = &mut value;
-    value.downcast_mut::<Option<U>>()?.take()
 }
 
 /// Builds the cache key. It starts with the version, because another build may use another format.

@@ -6,7 +6,6 @@
 //!
 //! A request goes to the leader if this gateway cannot make the circuit's key, or the leader is of an earlier release.
 
-use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,10 +16,7 @@ use aureole_desk::questions::Question;
 use aureole_desk::verdicts::Verifications;
 use aureole_ledger::{Digest, KeyId, TenantId};
 use aureole_telemetry::causes;
-use aureole_verbs::{
-    Caller, Credential, Expected, GetStatement, Statement, VerifyFile, VerifyProof, VerifyProofs,
-};
-use futures::future::BoxFuture;
+use aureole_verbs::{Caller, Credential, Expected, GetStatement, Statement};
 use tokio::sync::OnceCell;
 
 use super::{CircuitFiles, Relay};
@@ -46,9 +42,6 @@ type LastAnswer = tokio::sync::Mutex<Option<(Instant, Result<Arc<Statement>, Pro
 /// Whether this gateway made the ledger's key, or else when it failed.
 type KeyCheck = OnceCell<Result<(), Instant>>;
 
-/// A verb's answer, or `None` if the leader must give it.
-type LocalAnswer = Result<Option<Box<dyn Any + Send>>, Problem>;
-
 /// Verifies callers' proofs in this process's children.
 pub struct GatewayVerifier {
     verifications: Verifications,
@@ -60,24 +53,6 @@ pub struct GatewayVerifier {
 }
 
 struct Cache<K, V>(Mutex<BTreeMap<K, Arc<V>>>);
-
-impl Relay {
-    /// Returns the work for a verb that asks for verdicts, if this process verifies.
-    pub(super) fn verify_here<'a>(
-        &'a self,
-        caller: &'a Caller,
-        verb: &'a (dyn Any + Send + Sync),
-    ) -> Option<BoxFuture<'a, LocalAnswer>> {
-        let verifier = self.verifier.as_ref()?;
-        Some(if let Some(one) = verb.downcast_ref::<VerifyProof>() {
-            Box::pin(verifier.answer(self, caller, one))
-        } else if let Some(many) = verb.downcast_ref::<VerifyProofs>() {
-            Box::pin(verifier.answer(self, caller, many))
-        } else {
-            Box::pin(verifier.answer(self, caller, verb.downcast_ref::<VerifyFile>()?))
-        })
-    }
-}
 
 impl GatewayVerifier {
     /// Needs `files` unless this process has a coordinator.
@@ -91,12 +66,13 @@ impl GatewayVerifier {
         }
     }
 
-    async fn answer(
+    /// Returns the answer, or `None` if the leader must give it.
+    pub(super) async fn answer<Q: Question>(
         &self,
         relay: &Relay,
         caller: &Caller,
-        question: &impl Question,
-    ) -> LocalAnswer {
+        question: &Q,
+    ) -> Result<Option<Q::Answer>, Problem> {
         match self.verify(relay, caller, question).await {
             Err(problem) if problem.is(codes::node::UPGRADING) => Ok(None),
             // The usual path waits for the plugins of a new node.
@@ -105,12 +81,12 @@ impl GatewayVerifier {
         }
     }
 
-    async fn verify(
+    async fn verify<Q: Question>(
         &self,
         relay: &Relay,
         caller: &Caller,
-        question: &impl Question,
-    ) -> LocalAnswer {
+        question: &Q,
+    ) -> Result<Option<Q::Answer>, Problem> {
         let expected = question.expected();
         let known = self.statement(relay, caller, expected, None).await?;
         let facts = &known.facts;
@@ -135,7 +111,7 @@ impl GatewayVerifier {
         if current.facts != *facts {
             return Ok(None);
         }
-        Ok(Some(Box::new(question.answer(&current, found?)?)))
+        Ok(Some(question.answer(&current, found?)?))
     }
 
     /// Returns the leader's answer to a call that began after `since`. Without `since`, any earlier statement will do.

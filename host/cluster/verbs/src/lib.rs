@@ -153,8 +153,32 @@ pub async fn perform<V: Verb<By>, By: Principal>(
 }
 
 /// Defines the items that need the whole list of verbs.
+///
+/// The relay sends a caller's verb straight to the leader, unless the verb is `intercepted`. For those it has code of
+/// its own, such as a cache.
 macro_rules! verbs {
-    (callers: [$($verb:ty),* $(,)?], uploads: [$upload:ty], gateways: [$($own:ty),* $(,)?]) => {
+    (
+        forwarded: [$($forwarded:ty),* $(,)?],
+        intercepted: [$($intercepted:ty),* $(,)?],
+        uploads: [$upload:ty],
+        gateways: [$($own:ty),* $(,)?]
+    ) => {
+        /// Implements a marker trait for every verb that the relay only forwards.
+        #[macro_export]
+        macro_rules! impl_for_forwarded {
+            ($marker:path) => {
+                const _: () = {
+                    use $crate::*;
+
+                    $(impl $marker for $forwarded {})*
+                    impl $marker for $upload {}
+                };
+            };
+        }
+
+        verbs!(callers: [$($forwarded,)* $($intercepted),*], uploads: [$upload], gateways: [$($own),*]);
+    };
+    (callers: [$($verb:ty),*], uploads: [$upload:ty], gateways: [$($own:ty),*]) => {
         /// Performs every verb that callers may send.
         pub trait PerformAll: $(Perform<$verb> +)* Perform<$upload> + 'static {}
 
@@ -196,8 +220,7 @@ fn refuse<T: 'static>(why: &'static str) -> BoxFuture<'static, serde_json::Resul
 }
 
 verbs! {
-    callers: [
-        ListPlugins,
+    forwarded: [
         ListVersions,
         GetPlugin,
         RetirePlugin,
@@ -224,18 +247,12 @@ verbs! {
         SubmitSealed,
         OpenProof,
         RunPlugin,
-        GetTask,
         WatchTask,
         ListTasks,
         ListLabelled,
         CancelTask,
-        EraseTask,
         ExplainTask,
-        GetProof,
         GetProofFile,
-        VerifyProof,
-        VerifyProofs,
-        VerifyFile,
         GetStatement,
         GetReceipt,
         ReadLog,
@@ -266,6 +283,15 @@ verbs! {
         GetOverview,
         ListWorkers,
         TrustWorker,
+    ],
+    intercepted: [
+        ListPlugins,
+        GetTask,
+        EraseTask,
+        GetProof,
+        VerifyProof,
+        VerifyProofs,
+        VerifyFile,
     ],
     uploads: [PutPlugin],
     gateways: [Authenticate, GetChecks, KeepCeremony, KeepParams, WantMidnightParams]
