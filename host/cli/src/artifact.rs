@@ -40,9 +40,9 @@ impl Location {
             Self::File(path) => {
                 let read = std::fs::read(path).with_context(|| format!("could not read {self}"));
                 let bytes = read?;
-                if let Some(kind) = str::from_utf8(&bytes)
+                if let Some(kind) = aureole_text::decode(&bytes)
                     .ok()
-                    .and_then(crate::api_key::secret_kind)
+                    .and_then(|text| crate::api_key::secret_kind(&text))
                 {
                     bail!("{self} holds {kind}, so it was not sent: give the plugin's .wasm file");
                 }

@@ -4,24 +4,25 @@
 use std::io::Read as _;
 use std::path::Path;
 
-use anyhow::{Context as _, ensure};
+use anyhow::Context as _;
 use serde_json::Value;
+use zeroize::Zeroizing;
 
 /// Reads a text; `-` is standard input.
 ///
 /// # Errors
-/// A file that cannot be read, or is neither UTF-8 nor UTF-16.
+/// A file that cannot be read or decoded.
 pub(crate) fn text(path: &Path) -> anyhow::Result<String> {
-    let mut bytes = Vec::new();
     if path == Path::new("-") {
-        std::io::stdin()
-            .read_to_end(&mut bytes)
-            .context("could not read standard input")?;
-    } else {
-        bytes =
-            std::fs::read(path).with_context(|| format!("could not read {}", path.display()))?;
+        return standard_input().context("could not read standard input");
     }
-    decode(bytes).with_context(|| format!("{} is not UTF-8", path.display()))
+    aureole_text::read(path).with_context(|| format!("could not read {}", path.display()))
+}
+
+fn standard_input() -> anyhow::Result<String> {
+    let mut bytes = Zeroizing::new(Vec::new());
+    std::io::stdin().read_to_end(&mut bytes)?;
+    Ok(aureole_text::decode(&bytes)?.into_owned())
 }
 
 /// Reads a JSON document; `-` is standard input.
@@ -32,38 +33,6 @@ pub(crate) fn json(path: &Path) -> anyhow::Result<Value> {
     let text = text(path)?;
     let read = aureole_client::json::read(text.as_bytes());
     read.with_context(|| format!("{} cannot be read as JSON", path.display()))
-}
-
-/// Text without its byte-order mark. What we take begins with a character of ASCII, so two bytes tell UTF-16 that
-/// has no mark.
-fn decode(bytes: Vec<u8>) -> anyhow::Result<String> {
-    match bytes.as_slice() {
-        [0xff, 0xfe, wide @ ..] => utf16(wide, u16::from_le_bytes),
-        [0xfe, 0xff, wide @ ..] => utf16(wide, u16::from_be_bytes),
-        [_, 0, ..] => utf16(&bytes, u16::from_le_bytes),
-        [0, _, ..] => utf16(&bytes, u16::from_be_bytes),
-        _ => {
-            let text = String::from_utf8(bytes).map_err(|error| {
-                let place = error.utf8_error().valid_up_to();
-                anyhow::anyhow!("byte {place} is not valid UTF-8: save the file as UTF-8")
-            })?;
-            Ok(match text.strip_prefix('\u{feff}') {
-                Some(plain) => plain.to_owned(),
-                None => text,
-            })
-        }
-    }
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> anyhow::Result<String> {
-    let (units, rest) = bytes.as_chunks::<2>();
-    let units: Vec<u16> = units.iter().map(|bytes| unit(*bytes)).collect();
-    let text = String::from_utf16(&units).ok().filter(|_| rest.is_empty());
-    ensure!(
-        text.is_some(),
-        "it is damaged UTF-16: save the file as UTF-8"
-    );
-    Ok(text.unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -99,8 +68,6 @@ mod tests {
             [&b"\xef\xbb\xbf"[..], PLAIN.as_bytes()].concat(),
             wide(b"\xff\xfe", u16::to_le_bytes),
             wide(b"\xfe\xff", u16::to_be_bytes),
-            wide(b"", u16::to_le_bytes),
-            wide(b"", u16::to_be_bytes),
         ] {
             assert_eq!(read(&saved).unwrap(), json!({"name": "é"}), "{saved:?}");
         }

@@ -13,7 +13,9 @@ const PREFIXES: [(&str, &str); 6] = [
 /// Says in words which secret a text is, if it is one of Aureole's other than an API key.
 #[must_use]
 pub fn other_secret(text: &str) -> Option<&'static str> {
-    let text = text.trim_start_matches('\u{feff}').trim_start();
+    // The caller may have read the text from a file with a byte-order mark.
+    let text = aureole_text::decode(text.as_bytes()).ok()?;
+    let text = text.trim_start();
     let found = PREFIXES.iter().find(|(prefix, _)| text.starts_with(prefix));
     found.map(|(_, name)| *name)
 }

@@ -72,10 +72,9 @@ fn trusting(trusted: Vec<CertificateDer<'static>>) -> Result<ClientConfig, Error
 }
 
 fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
-    // PEM is ASCII. Without the other bytes, a file with a byte-order mark or in UTF-16 is PEM too.
-    let mut pem = pem.to_vec();
-    pem.retain(|byte| (1..128).contains(byte));
-    let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem).collect();
+    let pem = aureole_text::decode(pem)
+        .map_err(|error| format!("there is no certificate in PEM form: {error}"))?;
+    let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
     let all = all.map_err(|error| error.to_string())?;
     for certificate in &all {
         let added = RootCertStore::empty().add(certificate.clone());

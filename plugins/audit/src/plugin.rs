@@ -155,26 +155,17 @@ fn finish<P: AnyPlugin>(
     Ok(())
 }
 
+/// Reads only UTF-8. A dependency for other encodings would outdate the lock file of every existing plugin.
 fn accepted() -> Result<Accepted, Failure> {
-    let accepted = match fs::read(Accepted::FILE) {
-        Ok(bytes) => text(bytes).and_then(|it| it.parse().map_err(not_run)),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Accepted::default()),
-        Err(error) => Err(not_run(error)),
+    let accepted = match fs::read_to_string(Accepted::FILE) {
+        Ok(text) => text.parse().map_err(not_run),
+        Err(error) => match error.kind() {
+            io::ErrorKind::NotFound => Ok(Accepted::default()),
+            io::ErrorKind::InvalidData => Err(Failure::NotRun("save the file as UTF-8".to_owned())),
+            _ => Err(not_run(error)),
+        },
     };
     accepted.map_err(|error| Failure::NotRun(format!("could not read {}: {error}", Accepted::FILE)))
-}
-
-/// Decodes UTF-8, or UTF-16 with its byte order mark, as Windows' shell writes it.
-fn text(bytes: Vec<u8>) -> Result<String, Failure> {
-    let unit = match *bytes {
-        [0xff, 0xfe, ..] => u16::from_le_bytes,
-        [0xfe, 0xff, ..] => u16::from_be_bytes,
-        _ => return String::from_utf8(bytes).map_err(not_run),
-    };
-    let units = bytes.as_chunks().0.iter().skip(1).map(|it| unit(*it));
-    char::decode_utf16(units)
-        .collect::<Result<_, _>>()
-        .map_err(not_run)
 }
 
 impl<P: AnyPlugin> Witnesses for Native<'_, P> {

@@ -36,7 +36,7 @@ own ec $ec:P-384
 own p521 $ec:P-521
 openssl rsa -in rsa.key -traditional -out pkcs1.key
 { openssl ecparam -name secp384r1; openssl ec -in ec.key; } > sec1.key
-{ printf '\357\273\277'; sed 's/$/\r/' rsa.chain; } > windows.chain
+for part in rsa.pem middle.pem; do printf '\357\273\277'; sed 's/$/\r/' $part; done > windows.chain
 iconv -t UTF-16 rsa.key > windows.key
 cat middle.pem ec.key ec.pem > all.pem
 openssl pkey -in ec.key -aes128 -passout pass:secret -out encrypted.key

@@ -74,7 +74,8 @@ impl Signals {
             > 0
         {
             number += 1;
-            let line = Line::parse(&bytes).ok_or(SymError::Malformed(number))?;
+            let text = aureole_text::decode(&bytes).map_err(|_| SymError::Malformed(number))?;
+            let line = Line::parse(&text).ok_or(SymError::Malformed(number))?;
             let expected_wire = (r1cs.labels.get(next_wire) == Some(&number)).then_some(next_wire);
             if line.label != number || line.wire != expected_wire {
                 return Err(SymError::OtherCompilation(number));
@@ -107,10 +108,9 @@ impl Signals {
 }
 
 impl<'a> Line<'a> {
-    fn parse(bytes: &'a [u8]) -> Option<Self> {
-        let mut fields = str::from_utf8(bytes.trim_ascii_end()).ok()?.split(',');
-        // An editor may have put a byte-order mark first.
-        let label = fields.next()?.trim_start_matches('\u{feff}').parse().ok()?;
+    fn parse(text: &'a str) -> Option<Self> {
+        let mut fields = text.trim_ascii_end().split(',');
+        let label = fields.next()?.parse().ok()?;
         let wire = match fields.next()? {
             "-1" => None,
             wire => Some(wire.parse().ok()?),

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import base64
+import errno
 import ipaddress
+import json
 import os
 import ssl
 import urllib.parse
@@ -102,8 +104,8 @@ def _is_listed(node: Address) -> bool:
 def _trusting(file: str) -> ssl.SSLContext:
     """TLS settings that trust only the authorities in a file."""
     try:
-        # PEM is ASCII. Without the other bytes, a file with a byte-order mark or in UTF-16 is PEM too.
-        pem = Path(file).read_bytes().decode("ascii", "ignore").replace("\0", "")
+        # `ssl` takes only ASCII, and a bundle's comments may have other letters.
+        pem = _read_text(file).encode("ascii", "ignore").decode()
     except OSError as error:
         raise ValueError(f"AUREOLE_CA_FILE names {file}: {error.strerror}") from None
     try:
@@ -123,11 +125,19 @@ def _key_of_environment(local: bool) -> str | None:
         if not (local and file):
             return None
     try:
-        return Path(file).read_text(encoding="utf-8")
-    except (OSError, UnicodeError) as error:
+        return _read_text(file)
+    except OSError as error:
         # The variable's value stays out of the message: it may be the key itself, set there by mistake.
-        reason = error.strerror if isinstance(error, OSError) else "it is not UTF-8"
-        raise ValueError(f"the key cannot be read from {name}: {reason}") from None
+        raise ValueError(f"the key cannot be read from {name}: {error.strerror}") from None
+
+
+def _read_text(file: str) -> str:
+    """Reads a file as editors and shells save it: in UTF-8 or UTF-16, perhaps with a byte-order mark."""
+    data = Path(file).read_bytes()
+    try:
+        return data.decode(json.detect_encoding(data))
+    except UnicodeError:
+        raise OSError(errno.EILSEQ, "it is not valid text: save the file as UTF-8") from None
 
 
 def _is_loopback(host: str) -> bool:

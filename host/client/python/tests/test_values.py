@@ -146,6 +146,13 @@ class Environment(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "^(?!.*aur_secret).*AUREOLE_KEY_FILE"):
             self.key_sent({"AUREOLE_KEY_FILE": "aur_secret"})
 
+    def test_a_key_file_is_read_in_utf16_and_refused_in_a_code_page(self):
+        Path("key").write_text("aur_wide\r\n", encoding="utf-16")
+        self.assertEqual(self.key_sent({"AUREOLE_KEY_FILE": "key"}), "Bearer aur_wide")
+        Path("key").write_text("aur_secr\u00e9t", encoding="cp1252")
+        with self.assertRaisesRegex(ValueError, "^(?!.*aur_secr).*AUREOLE_KEY_FILE.*save the file as UTF-8"):
+            self.key_sent({"AUREOLE_KEY_FILE": "key"})
+
     def test_a_signing_key_is_not_sent_as_the_api_key(self):
         Path("key").write_text("ed25519-secret:00\n")
         with self.assertRaisesRegex(ValueError, "signing key"):

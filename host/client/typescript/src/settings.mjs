@@ -9,7 +9,7 @@ const DEV_KEYS = [".aureole/admin.key", ".aureole-cluster/admin/admin.key"];
 const OTHER_SECRETS = ["ed25519-secret:", "member-secret:", "PRIVATE+KEY+", "whsec_", "aureole-join-", "-----BEGIN"];
 
 /**
- * @typedef {{ existsSync(path: string): boolean, readFileSync(path: string, encoding: "utf8"): string }} Files
+ * @typedef {{ existsSync(path: string): boolean, readFileSync(path: string): Uint8Array }} Files
  * @typedef {{ env: Record<string, string | undefined>, getBuiltinModule?(name: "node:fs"): Files }} Process
  */
 
@@ -89,11 +89,21 @@ function keyOfEnvironment(process, url) {
   const file = named || DEV_KEYS.find((path) => isLoopback(url) && files?.existsSync(path));
   if (!file) return undefined;
   if (!files) throw new TypeError("reading AUREOLE_KEY_FILE needs Node 20.16 or later: set AUREOLE_KEY instead");
+  // The variable's value stays out of the message: it may be the key itself, set there by mistake.
+  return readText(files, file, `the key cannot be read from ${named ? "the file in AUREOLE_KEY_FILE" : file}`);
+}
+
+/**
+ * Reads a file in UTF-8, with or without a byte-order mark.
+ * @param {Files} files
+ * @param {string} file
+ * @param {string} failure The beginning of the error's message.
+ */
+export function readText(files, file, failure) {
   try {
-    return files.readFileSync(file, "utf8");
+    return new TextDecoder("utf-8", { fatal: true }).decode(files.readFileSync(file));
   } catch (error) {
-    // The variable's value stays out of the message: it may be the key itself, set there by mistake.
-    const { code } = /** @type {{ code?: string }} */ (error);
-    throw new TypeError(`the key cannot be read from ${named ? "the file in AUREOLE_KEY_FILE" : file}: ${code}`);
+    const { code, syscall } = /** @type {{ code?: string, syscall?: string }} */ (error);
+    throw new TypeError(`${failure}: ${syscall ? code : "save the file as UTF-8"}`);
   }
 }

@@ -1,5 +1,7 @@
 /** Trusts the authorities in `AUREOLE_CA_FILE`. Node's own `fetch` cannot be given any, so this uses `node:https`. */
 
+import { readText } from "./settings.mjs";
+
 /** Node's codes for a certificate that no trusted authority has signed. */
 const UNKNOWN_AUTHORITY = /^(UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_SIGNATURE_FAILURE)|SELF_SIGNED_CERT/;
 
@@ -49,17 +51,11 @@ export function fetchFor(base) {
 }
 
 /**
- * @param {{ readFileSync(path: string, encoding: "latin1"): string }} files
+ * @param {import("./settings.mjs").Files} files
  * @param {string} file
  */
 function authorities(files, file) {
-  let pem;
-  try {
-    // PEM is ASCII. Without the other bytes, a file with a byte-order mark or in UTF-16 is PEM too.
-    pem = files.readFileSync(file, "latin1").replace(/[^\n -~]/g, "");
-  } catch (error) {
-    throw new TypeError(`AUREOLE_CA_FILE names ${file}: ${/** @type {{ code?: string }} */ (error).code}`);
-  }
+  const pem = readText(files, file, `AUREOLE_CA_FILE names ${file}`);
   if (!pem.includes("-----BEGIN CERTIFICATE-----")) {
     throw new TypeError(`AUREOLE_CA_FILE names ${file}: there is no certificate in PEM form`);
   }

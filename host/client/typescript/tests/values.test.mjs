@@ -132,6 +132,8 @@ test("the key is found in the order of the command line, and stays with its own 
   assert.equal(await found({ AUREOLE_URL: ADDRESS }), "node.test undefined");
   assert.equal(await found(all, "http://other.test"), "other.test undefined");
   await assert.rejects(found({ AUREOLE_KEY: "ed25519-secret:00" }), { message: /signing key/ });
+  writeFileSync("key", "\ufeffaur_file\r\n", "utf16le");
+  await assert.rejects(found(all), { message: /AUREOLE_KEY_FILE: save the file as UTF-8$/ });
   for (const env of [{ AUREOLE_KEY_FILE: "aur_secret" }, { AUREOLE_KEY: "aur_secret\nmore" }]) {
     await assert.rejects(found(env), { message: /^the key (?!.*secret)/ });
   }

@@ -36,7 +36,7 @@ pub enum FileError {
 
 /// Reads a small text file.
 pub fn read(path: &Path) -> Result<String, FileError> {
-    read_with(path, |path| fs::read_to_string(path))
+    read_with(path, aureole_text::read)
 }
 
 /// Reads a small file.

@@ -12,9 +12,6 @@ use zeroize::Zeroizing;
 use crate::files::read_bytes;
 use crate::{Certificate, FileError};
 
-/// The first byte of a certificate, a key or a PKCS#12 archive in binary form: ASN.1's tag of a sequence.
-const SEQUENCE: u8 = 0x30;
-
 /// Why a file of certificates or of a key cannot be used.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -42,15 +39,14 @@ pub(crate) fn wrong(path: &Path, reason: impl Into<String>) -> PemError {
 /// Reads the text of a PEM file.
 pub(crate) fn text(path: &Path) -> Result<Zeroizing<String>, PemError> {
     let bytes = Zeroizing::new(read_bytes(path)?);
-    // PEM is ASCII. Without the other bytes, a file with a byte-order mark or in UTF-16 is PEM too.
-    let ascii = bytes.iter().filter(|byte| (1..128).contains(*byte));
-    let text: Zeroizing<String> = Zeroizing::new(ascii.copied().map(char::from).collect());
-    if bytes.first() == Some(&SEQUENCE) && !text.contains("-----BEGIN") {
-        let reason =
-            "is in a binary form, such as DER or PKCS#12: convert it to PEM with `openssl`";
-        return Err(wrong(path, reason));
-    }
-    Ok(text)
+    let text = aureole_text::decode(&bytes).map_err(|_| {
+        let reason = "is not valid text: save the file as UTF-8, or convert a binary form such as DER or \
+                      PKCS#12 to PEM with `openssl`";
+        wrong(path, reason)
+    })?;
+    let text = Zeroizing::new(text.into_owned());
+    // A chain that was joined from several files has their marks inside, and each would hide a certificate.
+    Ok(Zeroizing::new(text.replace('\u{feff}', "")))
 }
 
 /// Parses the certificates in a file's text. There is at least one.

@@ -14,17 +14,20 @@ const FILE_BYTES_MAX = 48 << 20;
 const TEXT = /^(?=.*\S)[^\p{Cc}\p{Cs}\u200e\u200f\u2028-\u202e\u2066-\u2069]{1,1000}$/u;
 const OPTIONS_MAX = 100;
 
-/** Our files begin with a character of ASCII, so two bytes tell UTF-16, with or without its mark. */
+/** @type {(file: File) => Promise<string>} Unlike `Blob.text`, a FileReader takes UTF-16 by its byte-order mark. */
+const decoded = (file) => new Promise((resolve, reject) => {
+  const reader = new FileReader();
+  reader.onload = () => resolve(String(reader.result));
+  reader.onerror = () => reject(refusal("The file cannot be read", `Choose ${file.name} again.`));
+  reader.readAsText(file.slice(0, FILE_BYTES_MAX), "utf-8");
+});
+
 const textOf = async (/** @type {File} */ file) => {
-  const bytes = new Uint8Array(await file.slice(0, FILE_BYTES_MAX).arrayBuffer().catch(() => {
-    throw refusal("The file cannot be read", `Choose ${file.name} again.`);
-  }));
-  const [first, second] = bytes;
-  if ((first === 0x50 && second === 0x4b) || /\.(zip|tar|t?gz|bz2|xz|zst|7z|rar)$/i.test(file.name)) {
+  const text = await decoded(file);
+  if (text.startsWith("PK") || /\.(zip|tar|t?gz|bz2|xz|zst|7z|rar)$/i.test(file.name)) {
     throw refusal("This file is an archive", `Unpack ${file.name} first, and choose from its files. On a phone, tap it in the Files app.`);
   }
-  const encoding = first === 0xff || second === 0 ? "utf-16le" : first === 0xfe || first === 0 ? "utf-16be" : "utf-8";
-  return new TextDecoder(encoding).decode(bytes).trim();
+  return text.trim();
 };
 
 const jsonOf = async (/** @type {File} */ file) => {

@@ -16,7 +16,6 @@ mod telemetry;
 mod webhooks;
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use aureole_prover::{K_MAX, ProverKind};
@@ -153,13 +152,12 @@ pub enum ConfigError {
         source: std::io::Error,
     },
     /// The file is not a valid configuration.
-    #[error("configuration file {path}: {source}")]
+    #[error("configuration file {path}: {reason}")]
     Parse {
         /// The file.
         path: PathBuf,
         /// Where and why.
-        #[source]
-        source: Box<toml::de::Error>,
+        reason: Box<toml::de::Error>,
     },
     /// A value is outside its bounds.
     #[error("{key} is {value}, but must be {bounds}")]
@@ -280,13 +278,13 @@ impl Config {
     /// # Errors
     /// A file that cannot be read or parsed, or an unknown key.
     pub fn read(path: &Path) -> Result<Self, ConfigError> {
-        let text = fs::read_to_string(path).map_err(|source| ConfigError::Read {
+        let text = aureole_text::read(path).map_err(|source| ConfigError::Read {
             path: path.to_owned(),
             source,
         })?;
-        toml::from_str(&text).map_err(|source| ConfigError::Parse {
+        toml::from_str(&text).map_err(|reason| ConfigError::Parse {
             path: path.to_owned(),
-            source: source.into(),
+            reason: reason.into(),
         })
     }
 
@@ -516,6 +514,28 @@ mod tests {
             "{error}"
         );
         parse("[depot]\nreserve_bytes = 16777216\n").unwrap();
+    }
+
+    #[test]
+    fn a_file_in_utf16_is_read_and_one_in_a_code_page_is_refused_by_name() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("node.toml");
+        let units = "\u{feff}data_dir = 'données'\r\n".encode_utf16();
+        std::fs::write(&file, Vec::from_iter(units.flat_map(u16::to_le_bytes))).unwrap();
+        assert_eq!(Config::read(&file).unwrap().data_dir, Path::new("données"));
+
+        std::fs::write(&file, b"data_dir = 'donn\xe9es'").unwrap();
+        let error = Config::read(&file).unwrap_err();
+        assert!(error.to_string().contains("node.toml"), "{error}");
+        let cause = std::error::Error::source(&error).unwrap().to_string();
+        assert!(cause.ends_with("save the file as UTF-8"), "{cause}");
+    }
+
+    #[test]
+    fn a_syntax_error_has_its_line_and_no_cause_that_repeats_it() {
+        let error = parse("\n[http\n").unwrap_err();
+        assert!(error.to_string().contains("line 2"), "{error}");
+        assert!(std::error::Error::source(&error).is_none());
     }
 
     #[test]

@@ -414,9 +414,9 @@ fn add_file(roots: &mut RootCertStore, path: &Path) -> Result<(), TrustError> {
         path: path.to_owned(),
         reason,
     };
-    let certificates = CertificateDer::pem_file_iter(path).map_err(|e| failed(e.to_string()))?;
+    let pem = aureole_text::read(path).map_err(|error| failed(error.to_string()))?;
     let mut count = 0;
-    for certificate in certificates {
+    for certificate in CertificateDer::pem_slice_iter(pem.as_bytes()) {
         let certificate = certificate.map_err(|error| failed(error.to_string()))?;
         roots
             .add(certificate)

@@ -66,7 +66,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("plugins/liabilities", &["sdk", "poseidon"]),
     ("plugins/zkir", &["ir"]),
     ("plugins/audit", &["ir", "sdk"]),
-    ("host/sandbox/build", &["lower", "releases"]),
+    ("host/sandbox/build", &["files", "lower", "releases"]),
     ("host/sandbox/lower", &[]),
     ("host/circom/check", &["ir", "bn254"]),
     ("host/circom/tables", &["ir", "bn254"]),
@@ -354,7 +354,9 @@ fn command_line_cycle(file: &str, text: &str) -> Option<String> {
     // The imports of a test module are indented.
     let is_imported = |name: &&str| text.contains(&format!("\nuse crate::{name}"));
     let name = upper.into_iter().find(is_imported)?;
-    Some(format!("{file}: imports `{name}`; move what both need into a shared module"))
+    Some(format!(
+        "{file}: imports `{name}`; move what both need into a shared module"
+    ))
 }
 
 /// The folders of the workspace's crates.

@@ -56,7 +56,8 @@ impl PinOptions {
             Err(error) => return Err(error).with_context(|| format!("could not read {shown}")),
             Ok(_) => {}
         }
-        let pinned = String::from_utf8_lossy(&bytes).trim().to_ascii_lowercase();
+        let text = aureole_text::decode(&bytes).with_context(|| format!("{shown} is not a pin"))?;
+        let pinned = text.trim().to_ascii_lowercase();
         let digits = pinned.strip_prefix(CIRCUIT).unwrap_or(&pinned);
         // A wrong file may hold a secret, so it is neither shown nor replaced.
         ensure!(

@@ -262,7 +262,7 @@ pub(super) fn password(file: Option<&Path>) -> Result<Option<String>, ConfigErro
     let Some(path) = file else {
         return Ok(None);
     };
-    let text = std::fs::read_to_string(path).map_err(|source| ConfigError::Read {
+    let text = aureole_text::read(path).map_err(|source| ConfigError::Read {
         path: path.to_owned(),
         source,
     })?;
@@ -355,7 +355,7 @@ mod tests {
     fn a_password_comes_from_a_file_and_is_shown_nowhere() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("password");
-        std::fs::write(&file, "hunter2\n").unwrap();
+        std::fs::write(&file, "\u{feff}hunter2\r\n").unwrap();
         let config = accepted(&format!(
             "[archive]\nurl = \"postgres://u:swordfish@db:5432/a\"\npassword_file = {file:?}\n[cache]\n\
              url = \"redis://:swordfish@r:6379\"\npassword_file = {file:?}\n"

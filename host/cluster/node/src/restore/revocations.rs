@@ -48,7 +48,7 @@ pub fn surviving_revocations(path: &Path) -> Result<BTreeSet<RevokedId>, FinishE
         true => path.join(FILE),
         false => path.to_owned(),
     };
-    let text = std::fs::read_to_string(&path).map_err(FinishError::at(&path))?;
+    let text = aureole_text::read(&path).map_err(FinishError::at(&path))?;
     let lines = (1..).zip(text.lines().map(str::trim));
     let ids = lines.filter(|(_, line)| !line.is_empty());
     let at = |number: u64| format!("{}, line {number}", path.display());

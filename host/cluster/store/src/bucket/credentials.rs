@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use object_store::CredentialProvider;
 use object_store::aws::AwsCredential;
 use tokio::sync::Mutex;
+use zeroize::Zeroizing;
 
 use super::objects::AccessKey;
 use crate::limits::S3_KEY_VALID_FOR;
@@ -52,7 +53,8 @@ async fn reload(value: &mut String, file: Option<&Path>, is_allowed: fn(char) ->
     let Some(file) = file else {
         return;
     };
-    let text = tokio::fs::read_to_string(file).await.unwrap_or_default();
+    let bytes = Zeroizing::new(tokio::fs::read(file).await.unwrap_or_default());
+    let text = aureole_text::decode(&bytes).unwrap_or_default();
     let (text, file) = (text.trim_end_matches(['\n', '\r']), file.display());
     if text.is_empty() || !text.chars().all(is_allowed) {
         tracing::warn!(%file, "a file of the object store's key is unreadable, empty or malformed; using its last value");

@@ -87,6 +87,14 @@ async fn a_receiver_is_known_by_the_name_in_the_url() {
 }
 
 #[tokio::test]
+async fn the_authoritys_file_may_begin_with_a_byte_order_mark() {
+    let (address, file) = receiver("hooks.example").await;
+    let pem = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(&file, format!("\u{feff}{pem}")).unwrap();
+    assert_eq!(send_to(address, Some(file.path())).await.unwrap(), 202);
+}
+
+#[tokio::test]
 async fn an_untrusted_certificate_or_one_for_another_host_is_refused() {
     for (name, trusted) in [("other.example", true), ("hooks.example", false)] {
         let error = send(name, trusted).await.unwrap_err();

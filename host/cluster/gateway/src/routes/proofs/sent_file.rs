@@ -54,7 +54,10 @@ pub(super) fn parse(
             let commas = u32::try_from(text.matches(',').count()).unwrap_or(u32::MAX);
             let counted = Meter::new(Some(reservation.clone())).count_values(commas);
             counted.map_err(|problem| problem.at("/file"))?;
-            serde_json::from_str(text.trim_start_matches('\u{feff}'))
+            // A client that reads the file as text may keep its byte-order mark.
+            let text = aureole_text::decode(text.as_bytes())
+                .map_err(|error| malformed("", &error.to_string()))?;
+            serde_json::from_str(&text)
         }
         object => serde_json::from_value(object),
     };
