@@ -19,20 +19,15 @@ use std::fmt;
 #[path = "generated/aureole.internal.v1.rs"]
 pub mod v1;
 
-/// Among the `backends` of a worker that can make one proof of several inputs.
-pub const TOGETHER: &str = "together";
-
-/// Among the `backends` of a worker that uses the ceremony which a circuit names.
-pub const CEREMONIES: &str = "ceremonies";
-
-/// Among the `backends` of a worker that repeats an attempt's stage while the attempt makes progress.
-pub const PROGRESS: &str = "progress";
+/// Every worker lists these among its `backends`. They name no backend, but a leader of 0.1.4 takes a worker without
+/// them for an older one.
+pub const WORKER_MARKS: [&str; 3] = ["together", "ceremonies", "progress"];
 
 /// The metadata of a `Progress` call that offers a key.
 const OFFERED_KEY: &str = "aureole-key-bin";
 
 impl v1::CircuitPrepared {
-    /// Adds this unconfirmed result to a report of progress. A leader of an earlier build ignores it.
+    /// Adds this unconfirmed result to a report of progress.
     pub fn offer_with(&self, request: &mut tonic::Request<v1::ProgressRequest>) {
         let value =
             tonic::metadata::MetadataValue::from_bytes(&prost::Message::encode_to_vec(self));

@@ -33,6 +33,7 @@ use self::sweep::Sweeper;
 use crate::Desk;
 use crate::admin::act_view;
 use crate::history::{UnusableArchive, recognise};
+use crate::level::SERVING_LEVEL;
 
 /// How often finished tasks are moved to the archive.
 const ROUND: Duration = Duration::from_secs(5);
@@ -154,7 +155,9 @@ impl Archiver {
         let Some((term, index)) = coordinator.own_entry() else {
             return;
         };
-        if desk.history.waits_for_upgrade(coordinator) {
+        if coordinator.permits(SERVING_LEVEL).is_err()
+            || desk.history.waits_for_upgrade(coordinator)
+        {
             return;
         }
         let copies = self.copies.clone().filter(|_| !desk.history.is_shared());
@@ -253,7 +256,7 @@ impl Archiver {
             }
         };
         self.logged = None;
-        if MarkState::of(coordinator) == MarkState::Unrecorded {
+        if coordinator.read(State::archive).is_none() {
             tracing::info!(archive = %mark.archive, "the cluster stores its history in this archive from now on");
             return round.record_mark(mark).await == BatchOutcome::More;
         }
@@ -292,34 +295,6 @@ impl Archiver {
     }
 }
 
-/// What the ledger knows of the archive's mark.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum MarkState {
-    /// The cluster's level is still 0, because some member has not reported its build's level.
-    /// Until then tasks are archived without marks. If archiving waited, one lost machine could
-    /// fill the ledger and block submissions.
-    Unsupported,
-    /// The ledger knows no archive, so the configured one must be recorded first.
-    Unrecorded,
-    /// The ledger has recorded this mark.
-    Recorded(ArchiveMark),
-}
-
-impl MarkState {
-    fn of(coordinator: &Coordinator) -> Self {
-        let permitted = coordinator.permits(ArchiveMark::LEVEL).is_ok();
-        Self::new(permitted, coordinator.read(State::archive))
-    }
-
-    fn new(permitted: bool, known: Option<ArchiveMark>) -> Self {
-        match (permitted, known) {
-            (false, _) => Self::Unsupported,
-            (true, None) => Self::Unrecorded,
-            (true, Some(known)) => Self::Recorded(known),
-        }
-    }
-}
-
 // === impl Round ===
 
 impl Round<'_> {
@@ -352,10 +327,8 @@ impl Round<'_> {
     /// forgets the written data. From then on, an older copy of the database is detected.
     async fn raise_mark(&self) -> BatchOutcome {
         let history = &self.desk.history;
-        let known = match MarkState::of(&self.desk.coordinator) {
-            MarkState::Unsupported => return BatchOutcome::More,
-            MarkState::Unrecorded => return BatchOutcome::Nothing,
-            MarkState::Recorded(known) => known,
+        let Some(known) = self.desk.coordinator.read(State::archive) else {
+            return BatchOutcome::Nothing;
         };
         match history.archive().raise_mark(known).await {
             Ok(Some(mark)) => self.record_mark(mark).await,
@@ -530,29 +503,4 @@ async fn row(desk: &Desk, entry: &TaskEntry) -> Option<ArchivedTask> {
         finished_at_ms: record.finished_at.unwrap_or(record.submitted_at),
         document: serde_json::to_value(view).ok()?,
     })
-}
-
-#[cfg(test)]
-mod tests {
-    //! When tasks are archived without marks. `tests/` covers the move itself.
-
-    use aureole_ledger::ArchiveId;
-
-    use super::*;
-
-    #[test]
-    fn history_moves_on_while_a_member_has_a_build_from_before_there_were_marks() {
-        let known = ArchiveMark {
-            archive: ArchiveId::from_bytes([1; 16]),
-            through: 1,
-        };
-        for known in [None, Some(known)] {
-            assert_eq!(MarkState::new(false, known), MarkState::Unsupported);
-        }
-        assert_eq!(MarkState::new(true, None), MarkState::Unrecorded);
-        assert_eq!(
-            MarkState::new(true, Some(known)),
-            MarkState::Recorded(known)
-        );
-    }
 }

@@ -1,7 +1,7 @@
 //! What tenants used in a period.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_ledger::{BILL_LEVEL, BillKey, BillTotals, DAY_MS, State};
+use aureole_ledger::{BillKey, BillTotals, DAY_MS};
 use aureole_verbs::{Caller, GetBill};
 
 use super::{Desk, Handle, blocking};
@@ -15,10 +15,6 @@ impl Handle<GetBill> for Desk {
     async fn handle(&self, _: &Caller, get: GetBill) -> Result<rest::Bill, Problem> {
         if let Some(tenant) = &get.tenant {
             self.tenant(tenant)?;
-        }
-        if self.coordinator.read(State::level) < BILL_LEVEL {
-            let detail = "a coordinator runs an earlier version, which keeps no sums for bills";
-            return Err(Problem::new(codes::node::UPGRADING, detail));
         }
         let days = get.since.unwrap_or(0)..get.before.unwrap_or(u64::MAX);
         let end = days.end.saturating_mul(DAY_MS).min(self.coordinator.now());

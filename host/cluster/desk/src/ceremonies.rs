@@ -1,9 +1,9 @@
-//! Ceremonies: records their parameters, and admits circuits that name one.
+//! Ceremonies: records and lists their parameters.
 
 use std::collections::BTreeSet;
 
-use aureole_api::{Problem, ceremony, codes, internal::CEREMONIES, rest};
-use aureole_ledger::{CeremonyParams, PluginRecord, State, commands};
+use aureole_api::{Problem, ceremony, rest};
+use aureole_ledger::{PluginRecord, commands};
 use aureole_verbs::{
     Availability, Caller, Gateway, KeepCeremony, ListCeremonies, Target, WantMidnightParams,
 };
@@ -73,25 +73,6 @@ impl Desk {
         source: impl Fn(u32) -> Availability + Send + Sync + 'static,
     ) {
         self.midnight_params.get_or_init(|| Box::new(source));
-    }
-
-    /// Refuses parameters with a ceremony while a process of an earlier build could ignore it.
-    pub(super) fn admit_ceremony(&self, params: &Value) -> Result<(), Problem> {
-        if params.get(ceremony::MEMBER).is_none() {
-            return Ok(());
-        }
-        let mut workers = self.coordinator.workers().into_iter();
-        let process = match workers.find(|it| !it.draining && !it.backends.contains(CEREMONIES)) {
-            Some(worker) => format!("worker {}", worker.id),
-            None if self.coordinator.read(State::level) < CeremonyParams::LEVEL => {
-                "a coordinator".to_owned()
-            }
-            None => return Ok(()),
-        };
-        let detail = format!(
-            "{process} runs an earlier version, in which a circuit cannot name its ceremony"
-        );
-        Err(Problem::new(codes::node::UPGRADING, detail))
     }
 
     /// A plugin's default parameters, if its inspection lacked the ceremony's file for their circuit. That

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use aureole_api::{Problem, ceremony, codes, rest};
-use aureole_ledger::commands::{RegisterCircuit, RegisterWeighed, WeighCircuit};
+use aureole_ledger::commands::{RegisterCircuit, RegisterWeighed};
 use aureole_ledger::{
-    CircuitId, CircuitRecord, CircuitState, Command, Digest, Outcome, PluginFacts, PluginRecord,
+    CircuitId, CircuitRecord, CircuitState, Digest, Outcome, PluginFacts, PluginRecord,
     PluginState, Role, State,
 };
 use aureole_store::{DepotError, Secret};
@@ -15,9 +15,6 @@ use serde_json::Value;
 
 use super::{Desk, Handle, api_problem, blocking, intake::Incoming, plugins::sees, storage};
 use crate::ids;
-
-/// Largest circuit: the most that a plugin may return.
-const CIRCUIT_BYTES_MAX: u64 = 2 << 30;
 
 // === impl Desk ===
 
@@ -45,10 +42,8 @@ impl Handle<DownloadCircuit> for Desk {
         DownloadCircuit { circuit, part }: DownloadCircuit,
     ) -> Result<Blob, Problem> {
         let digest = self.ready_facts(caller, &circuit)?.circuit_digest;
-        let (offset, length) = part.map_or((0, CIRCUIT_BYTES_MAX), |part| {
-            let length = DownloadCircuit::PART_BYTES;
-            (u64::from(part) * length, length)
-        });
+        let length = DownloadCircuit::PART_BYTES;
+        let offset = u64::from(part) * length;
         let bytes = match self.depot.get(&digest, length).await {
             // Unlike a file, this needs no room on the disk if another member has to send it.
             Ok(bytes) if offset == 0 => return Ok(Blob { digest, bytes }),
@@ -123,10 +118,6 @@ impl Desk {
             self.check_schema(&caller.tenant, &facts.description, Subject::Params, text)
                 .await?;
         }
-        self.admit_ceremony(params)?;
-        if inputs.is_some() {
-            self.admit_together()?;
-        }
         if is_known {
             self.note_use(id);
             return Ok((id, false));
@@ -159,12 +150,9 @@ impl Desk {
             now: self.coordinator.now(),
             tenant: caller.tenant.clone(),
         };
-        let command = match self.coordinator.read(State::level) >= WeighCircuit::LEVEL {
-            true => Command::from(RegisterWeighed {
-                register,
-                params_bytes: bytes,
-            }),
-            false => register.into(),
+        let command = RegisterWeighed {
+            register,
+            params_bytes: bytes,
         };
         let outcome = self.propose(command).await;
         drop(reservation);

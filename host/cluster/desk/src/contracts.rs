@@ -3,8 +3,7 @@
 use aureole_api::{Problem, codes, rest};
 use aureole_ir::{Field, PublicInput, parse_element};
 use aureole_ledger::CircuitId;
-use aureole_ledger::commands;
-use aureole_verbs::{Caller, Gateway, GetContract, KeepParams};
+use aureole_verbs::{Caller, GetContract};
 
 use super::view::part;
 use super::{Desk, Handle, storage};
@@ -56,15 +55,6 @@ impl Handle<GetContract> for Desk {
                 forgeable: cost.forgeable,
             },
         })
-    }
-}
-
-impl Handle<KeepParams, Gateway> for Desk {
-    async fn handle(&self, _: &Gateway, KeepParams { params }: KeepParams) -> Result<(), Problem> {
-        let now = self.coordinator.now();
-        // Either outcome is fine: the ledger records the parameters, or already has larger ones.
-        let _ = self.propose(commands::KeepParams { params, now }).await?;
-        Ok(())
     }
 }
 

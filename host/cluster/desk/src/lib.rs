@@ -20,6 +20,7 @@ pub mod history;
 mod idempotency;
 mod ids;
 mod intake;
+mod level;
 mod named_key;
 mod overview;
 mod plugins;
@@ -154,9 +155,14 @@ where
     Desk: Handle<V, By>,
 {
     async fn perform(&self, by: &By, verb: V) -> Result<V::Answer, Problem> {
+        let has_caller = by.caller().is_some();
+        // A gateway's checks of health must pass at any level, or an upgrade would wait for them for ever.
+        if has_caller {
+            level::wait_for_level(&self.coordinator, level::LEVEL_WAIT).await?;
+        }
         let answer = self.handle(by, verb).await;
-        // A gateway's own calls, such as its checks of health, say nothing about the clients' requests.
-        if by.caller().is_some()
+        // A gateway's own calls say nothing about the clients' requests.
+        if has_caller
             && !answer
                 .as_ref()
                 .is_err_and(|problem| problem.status() >= 500)

@@ -1,9 +1,7 @@
 //! A plugin's settings, and the checks before its upload or sharing.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_ledger::{
-    Digest, NAME_OWNERS_LEVEL, Naming, PendingUploads, PluginRecord, PluginSettings, commands,
-};
+use aureole_ledger::{Digest, NAME_OWNERS_LEVEL, Naming, PendingUploads, PluginRecord, commands};
 use aureole_verbs::{Caller, ConfigurePlugin, GetPluginSettings, PreflightPlugin};
 
 use super::circuits::usable;
@@ -18,9 +16,6 @@ impl Handle<GetPluginSettings> for Desk {
         caller: &Caller,
         GetPluginSettings { plugin }: GetPluginSettings,
     ) -> Result<rest::PluginSettings, Problem> {
-        // A client learns here, without a change, that the cluster cannot store settings yet.
-        let permitted = self.coordinator.permits(PluginSettings::LEVEL);
-        permitted.map_err(|error| not_committed(&error))?;
         Ok(self.settings_view(caller, &self.own_plugin(caller, &plugin)?.component))
     }
 }

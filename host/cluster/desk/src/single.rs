@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use aureole_coordinator::blobs::{KeyRing, Links};
-use aureole_coordinator::{Coordinator, NoDialer, SystemClock};
+use aureole_coordinator::{Coordinator, Founding, NoDialer, SystemClock};
 use aureole_store::{Depot, InputVault, SharedBlobs};
 use aureole_worker_engine::{ChildCommand, Provers, ProversConfig};
 use tempfile::TempDir;
@@ -19,6 +19,10 @@ pub(crate) struct SingleCoordinator {
 
 impl SingleCoordinator {
     pub(crate) async fn new() -> Self {
+        Self::founded_by(Founding::Alone).await
+    }
+
+    pub(crate) async fn founded_by(founding: Founding) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let place = |name: &str| folder.path().join(name);
         let depot: SharedBlobs = Depot::open(&place("depot")).unwrap().into();
@@ -26,8 +30,10 @@ impl SingleCoordinator {
         let links = Arc::new(Links::new(Arc::new(NoDialer)));
         // No child is started before there is a proof to verify.
         let children = ProversConfig::new(ChildCommand::current().unwrap(), place("params"), 1);
+        let mut config = aureole_coordinator::Config::new(1, place("raft"));
+        config.founding = founding;
         let coordinator = Coordinator::start(
-            aureole_coordinator::Config::new(1, place("raft")),
+            config,
             depot.clone(),
             Arc::new(ChildVerifier::new(Provers::new(children, depot))),
             Arc::new(KeyRing::new(vault, links)),

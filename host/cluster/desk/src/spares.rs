@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{MutexGuard, PoisonError};
 
 use aureole_api::{Problem, rest};
-use aureole_ledger::{CircuitId, PluginSettings, commands::UseCircuit};
+use aureole_ledger::{CircuitId, commands::UseCircuit};
 use aureole_verbs::{Caller, KeepCircuit};
 
 use super::{Desk, Handle};
@@ -31,7 +31,6 @@ impl Desk {
     /// Records a use in the background, because a read must not wait for the disks or fail with them.
     pub(super) fn note_use(&self, circuit: CircuitId) {
         if let Some(command) = self.needed_use(circuit, false)
-            && self.coordinator.permits(PluginSettings::LEVEL).is_ok()
             && self.lock_uses().insert(circuit)
         {
             let desk = self.clone();

@@ -1,15 +1,12 @@
 //! One proof for many inputs. The number of inputs is a parameter of the circuit (see
 //! [`aureole_worker_engine::together`]), so the ledger has an ordinary circuit and an ordinary task.
 
-use aureole_api::{Problem, codes, internal::TOGETHER, rest};
-use aureole_ledger::{CircuitId, State};
+use aureole_api::{Problem, codes, rest};
+use aureole_ledger::CircuitId;
 use aureole_verbs::{Caller, Labelled, PutTogetherCircuit, SubmitTogether, Target};
 use serde_json::Value;
 
 use super::{Desk, Handle, blocking};
-
-/// The first level whose builds can read and verify a circuit for several inputs.
-const LEVEL: u32 = 5;
 
 // === impl Desk ===
 
@@ -91,23 +88,6 @@ impl Desk {
             rest::PluginRef::Digest(*record.plugin.as_bytes()),
             Value::clone(&params),
         ))
-    }
-
-    /// Refuses work for several inputs while a process of an earlier build could get it.
-    pub(super) fn admit_together(&self) -> Result<(), Problem> {
-        let upgrading = |process: &str| {
-            let detail =
-                format!("{process} runs an earlier version, which cannot prove inputs together");
-            Err(Problem::new(codes::node::UPGRADING, detail))
-        };
-        if self.coordinator.read(State::level) < LEVEL {
-            return upgrading("a coordinator");
-        }
-        let mut workers = self.coordinator.workers().into_iter();
-        match workers.find(|worker| !worker.draining && !worker.backends.contains(TOGETHER)) {
-            Some(worker) => upgrading(&format!("worker {}", worker.id)),
-            None => Ok(()),
-        }
     }
 
     /// Refuses a single input for a circuit whose proofs cover several.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use aureole_api::{Problem, codes, internal::TOGETHER, rest};
+use aureole_api::{Problem, codes, internal::WORKER_MARKS, rest};
 use aureole_ledger::commands;
 use aureole_ledger::{TrustRecord, WorkerId};
 use aureole_verbs::{Caller, ListWorkers, Perform, TrustWorker};
@@ -30,10 +30,9 @@ impl Handle<ListWorkers> for Desk {
         });
         let ceremony = self.coordinator.read(|state| state.ceremony());
         for (mut worker, leases) in joined.into_iter().zip(leases) {
-            // A worker lists `together` with its backends to say that it proves many inputs at once.
-            worker.backends.remove(TOGETHER);
-            worker.backends.remove(aureole_api::internal::CEREMONIES);
-            worker.backends.remove(aureole_api::internal::PROGRESS);
+            worker
+                .backends
+                .retain(|name| !WORKER_MARKS.contains(&name.as_str()));
             let ceremony = ceremony.filter(|_| worker.backends.contains("halo2-kzg"));
             let joined = rest::WorkerInfo {
                 joined: true,

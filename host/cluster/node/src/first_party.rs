@@ -205,15 +205,16 @@ pub(crate) async fn register_one(
     retry_until_leader(share).await.map(drop)
 }
 
-/// Retries until there is a leader: the members of a new cluster may still be starting. Each try
-/// already waits several seconds for one.
+/// Retries until the cluster has a leader and its level: the members of a new cluster may still be
+/// starting. Each try already waits several seconds.
 async fn retry_until_leader<T, F>(ask: impl Fn() -> F) -> Result<T, Problem>
 where
     F: Future<Output = Result<T, Problem>>,
 {
     loop {
         match ask().await {
-            Err(problem) if problem.is(codes::node::NO_LEADER) => {}
+            Err(problem)
+                if problem.is(codes::node::NO_LEADER) || problem.is(codes::node::UPGRADING) => {}
             answer => return answer,
         }
     }

@@ -75,7 +75,7 @@ impl CircuitFiles {
             while bytes.len() as u64 == u64::from(parts) * DownloadCircuit::PART_BYTES {
                 let next = DownloadCircuit {
                     circuit,
-                    part: Some(parts),
+                    part: parts,
                 };
                 bytes.extend_from_slice(&relay.at_leader(caller, next).await?.bytes);
                 parts += 1;

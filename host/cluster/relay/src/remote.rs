@@ -27,7 +27,7 @@ const REQUEST_BYTES_MAX: usize = MESSAGE_BYTES_MAX - (64 << 10);
 /// Bytes in one part of a stream; gRPC carries it in frames of 16 KiB.
 pub(super) const PART_BYTES: usize = 64 << 10;
 
-/// Largest blob that a verb answers with: a whole circuit, from a leader whose build sends no parts.
+/// Largest blob that a verb answers with. It bounds the memory that a faulty leader can fill.
 const BLOB_BYTES_MAX: usize = 512 << 20;
 
 /// The ping interval on a silent connection to a desk, and the ping's timeout. Within their sum the

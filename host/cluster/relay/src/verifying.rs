@@ -4,7 +4,7 @@
 //! again, which checks the caller's access and names a revocation. So no answer is stale, however long its request
 //! waited. The requests of a batch that have the same API key share that call.
 //!
-//! A request goes to the leader if this gateway cannot make the circuit's key, or the leader is of an earlier release.
+//! A request goes to the leader if this gateway cannot make the circuit's key.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -74,7 +74,6 @@ impl GatewayVerifier {
         question: &Q,
     ) -> Result<Option<Q::Answer>, Problem> {
         match self.verify(relay, caller, question).await {
-            Err(problem) if problem.is(codes::node::UPGRADING) => Ok(None),
             // The usual path waits for the plugins of a new node.
             Err(problem) if problem.status() == 404 && relay.first_party.count() > 0 => Ok(None),
             answered => answered,

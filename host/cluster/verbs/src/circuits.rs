@@ -64,14 +64,13 @@ pub struct GetCircuit {
     pub wait: Duration,
 }
 
-/// Returns a ready circuit's canonical bytes.
+/// Returns one part of a ready circuit's canonical bytes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct DownloadCircuit {
     /// The circuit.
     pub circuit: CircuitId,
-    /// Asks only for the part with this index. A leader of an earlier build returns all bytes.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub part: Option<u32>,
+    /// The part's index.
+    pub part: u32,
 }
 
 impl DownloadCircuit {

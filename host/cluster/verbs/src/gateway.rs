@@ -17,14 +17,7 @@ pub struct Authenticate {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetChecks;
 
-/// Records the default ceremony's parameters in the cluster. They are already in the depot.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct KeepParams {
-    /// The parameters.
-    pub params: CeremonyParams,
-}
-
-/// As [`KeepParams`], for any ceremony and size.
+/// Records a ceremony's parameters in the cluster. They are already in the depot.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct KeepCeremony {
     /// The ceremony's name or fingerprint.
@@ -67,12 +60,6 @@ impl Verb<Gateway> for KeepCeremony {
 impl Verb<Gateway> for Authenticate {
     type Answer = Option<Caller>;
     const NAME: &'static str = "authenticate";
-    const ROLES: Roles = &[];
-}
-
-impl Verb<Gateway> for KeepParams {
-    type Answer = ();
-    const NAME: &'static str = "keep_params";
     const ROLES: Roles = &[];
 }
 

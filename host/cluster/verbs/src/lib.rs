@@ -35,9 +35,7 @@ pub use circuits::{
 };
 pub use condition::{Condition, entity_tag};
 pub use downloads::{DescribeSetup, DownloadComponent, DownloadSetup};
-pub use gateway::{
-    Authenticate, Availability, GetChecks, KeepCeremony, KeepParams, WantMidnightParams,
-};
+pub use gateway::{Authenticate, Availability, GetChecks, KeepCeremony, WantMidnightParams};
 pub use input::Input;
 pub use key::{ApiKey, KeyHash, KeyHashError};
 pub use keys::{
@@ -294,5 +292,5 @@ verbs! {
         VerifyFile,
     ],
     uploads: [PutPlugin],
-    gateways: [Authenticate, GetChecks, KeepCeremony, KeepParams, WantMidnightParams]
+    gateways: [Authenticate, GetChecks, KeepCeremony, WantMidnightParams]
 }

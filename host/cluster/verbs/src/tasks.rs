@@ -171,8 +171,8 @@ struct WireSubmission<'a> {
     priority: Priority,
     deadline: Option<Millis>,
     idempotency_key: Option<Cow<'a, str>>,
-    /// Always 0. A leader of an earlier build waits this long for the plugin's verdict on the
-    /// input.
+    /// Always 0. A leader of 0.1.4 refuses a submission without this field.
+    #[serde(skip_deserializing)]
     verdict_ms: u64,
 }
 

@@ -1,5 +1,4 @@
-//! One proof for many inputs. These are verbs of their own, so that a leader of an earlier build
-//! refuses them and does not take the list for one input.
+//! One proof for many inputs.
 
 use aureole_api::rest::{Circuit, Task};
 use aureole_ledger::CircuitId;

@@ -4,7 +4,7 @@
 //! the ledger has it. See `host/decisions/0021-claims.md`.
 
 use aureole_coordinator::Coordinator;
-use aureole_ledger::commands::{RecordClaim, SharedService::Archive};
+use aureole_ledger::commands::SharedService::Archive;
 use aureole_store::SharedArchive;
 
 use super::{History, UnusableArchive};
@@ -32,7 +32,7 @@ impl History {
     /// # Errors
     /// [`UnusableArchive`]: the leader must not write to the archive now.
     pub async fn claim(&self, coordinator: &Coordinator) -> Result<(), UnusableArchive> {
-        if !self.is_shared() || coordinator.permits(RecordClaim::LEVEL).is_err() {
+        if !self.is_shared() {
             return Ok(());
         }
         let archive = self.archive();

@@ -113,10 +113,7 @@ pub(super) async fn ir(
     headers: HeaderMap,
 ) -> Answer {
     let circuit = segment.circuit()?;
-    let download = move |part| DownloadCircuit {
-        circuit,
-        part: Some(part),
-    };
+    let download = move |part| DownloadCircuit { circuit, part };
     let first = shared.perform(&caller, download(0)).await?;
     if !is_full(&first) {
         return Ok(answer::blob(first, &headers));
@@ -127,18 +124,13 @@ pub(super) async fn ir(
         .await?;
     let whole = view.circuit_digest.and_then(|it| it.parse::<Digest>().ok());
     let whole = whole.ok_or_else(|| Problem::new(node::INTERNAL, "the circuit has no digest"))?;
-    let second = (first.digest != whole).then_some(1_u32);
-    let rest = stream::try_unfold(second, move |next| {
+    let rest = stream::try_unfold(Some(1_u32), move |next| {
         let (shared, caller) = (shared.clone(), caller.clone());
         async move {
             let Some(index) = next else {
-                return Ok(None);
+                return Ok::<_, Problem>(None);
             };
             let part = shared.perform(&caller, download(index)).await?;
-            if part.digest == whole {
-                let detail = "the new leader runs an earlier build: download the circuit again";
-                return Err(Problem::new(node::UPGRADING, detail));
-            }
             let next = is_full(&part).then_some(index + 1);
             Ok(Some((part.bytes, next)))
         }

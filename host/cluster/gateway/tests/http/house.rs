@@ -80,8 +80,6 @@ pub(crate) struct Facts {
     pub(crate) leaderless: bool,
     pub(crate) unready: bool,
     pub(crate) circuit_bytes: Option<Bytes>,
-    /// Without it a circuit comes whole, as from the leader of an earlier build.
-    pub(crate) sends_parts: bool,
     pub(crate) keys: Vec<(KeyHash, Caller)>,
     /// Where keys came from.
     pub(crate) clients: Vec<IpAddr>,
@@ -385,12 +383,10 @@ impl Perform<DownloadCircuit> for FakePlatform {
         let wait = Duration::ZERO;
         self.perform(caller, GetCircuit { circuit, wait }).await?;
         let other = self.0.borrow().circuit_bytes.clone();
-        let mut bytes = other.unwrap_or(Bytes::from_static(CIRCUIT_BYTES));
-        if self.0.borrow().sends_parts {
-            let mut parts = bytes.chunks(DownloadCircuit::PART_BYTES as usize);
-            let part = parts.nth(part.unwrap() as usize).unwrap_or_default();
-            bytes = Bytes::copy_from_slice(part);
-        }
+        let whole = other.unwrap_or(Bytes::from_static(CIRCUIT_BYTES));
+        let mut parts = whole.chunks(DownloadCircuit::PART_BYTES as usize);
+        let part = parts.nth(part as usize).unwrap_or_default();
+        let bytes = Bytes::copy_from_slice(part);
         Ok(Blob {
             digest: Digest::of(&bytes),
             bytes,

@@ -22,9 +22,6 @@ impl CeremonyParams {
 
     /// The level from which a cluster holds several ceremonies, and several sizes of each.
     pub const LEVEL: u32 = 6;
-
-    /// The largest k that builds of a lower level read.
-    pub const EARLIER_K_MAX: u32 = 18;
 }
 
 // === impl State ===

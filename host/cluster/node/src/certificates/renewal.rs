@@ -113,12 +113,7 @@ impl Renewal {
                     tokio::task::spawn_blocking(move || store(&file, &old, &pem)).await??;
                     return Ok(true);
                 }
-                // Earlier releases answer with the second code.
-                Err(status)
-                    if matches!(
-                        status.code(),
-                        Code::FailedPrecondition | Code::Unimplemented
-                    ) => {}
+                Err(status) if status.code() == Code::FailedPrecondition => {}
                 Err(status) => failure = Some(format!("{address}: {}", status.message())),
             }
         }

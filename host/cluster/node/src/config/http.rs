@@ -13,8 +13,6 @@ pub struct Http {
     /// Address and port; port 0 takes a free one.
     pub listen: SocketAddr,
     /// Whether the port serves HTTPS. Either of the two files turns it on too.
-    // Left out when off, so that earlier releases read what `cluster init --http` writes.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub tls: bool,
     /// The PEM file of the certificate and its chain. Default: `api.pem` in the folder of certificates.
     pub certificate_file: Option<PathBuf>,

@@ -16,7 +16,7 @@ use aureole_ledger::CeremonyParams;
 use aureole_relay::Relay;
 use aureole_store::{BLOB_BYTES_MAX, Digest, SharedBlobs};
 use aureole_telemetry::causes;
-use aureole_verbs::{KeepCeremony, KeepParams};
+use aureole_verbs::KeepCeremony;
 use aureole_worker_engine::{CeremonyFile, ceremony_files, fetch_ceremony};
 use tokio_util::sync::CancellationToken;
 
@@ -61,35 +61,26 @@ impl CeremonySync {
 
     /// A file that fails does not hold up the others.
     async fn compare(&self) -> Result<(), Failure> {
-        let (level, known): (_, Vec<_>) = self.coordinator.read(|state| {
-            let known = state
-                .ceremonies()
-                .map(|(name, params)| (name.to_owned(), params));
-            (state.level(), known.collect())
+        let known: Vec<_> = self.coordinator.read(|state| {
+            let known = state.ceremonies();
+            known
+                .map(|(name, params)| (name.to_owned(), params))
+                .collect()
         });
-        let is_upgrading = level < CeremonyParams::LEVEL;
         let mut result = Ok(());
         for (name, params) in &known {
             let fetched = fetch_ceremony(&self.folder, &self.depot, name, &params.digest).await;
             result = result.and(fetched.map_err(Failure::from));
         }
         for file in ceremony_files(&self.folder)? {
-            let is_new = match is_upgrading {
-                // Earlier builds hold one file.
-                true => {
-                    file.ceremony == CeremonyParams::DEFAULT
-                        && file.k <= CeremonyParams::EARLIER_K_MAX
-                        && known.iter().all(|(_, params)| params.k < file.k)
-                }
-                false => !known
-                    .iter()
-                    .any(|(name, params)| *name == file.ceremony && params.k == file.k),
-            };
-            if is_new {
+            let is_known = known
+                .iter()
+                .any(|(name, params)| *name == file.ceremony && params.k == file.k);
+            if !is_known {
                 let shared = tokio::select! {
                     biased;
                     never = self.announce() => never,
-                    shared = self.share(file, is_upgrading) => shared,
+                    shared = self.share(file) => shared,
                 };
                 result = result.and(shared);
             }
@@ -106,7 +97,9 @@ impl CeremonySync {
     }
 
     /// Stores imported parameters in the depot, and names them in the ledger.
-    async fn share(&self, file: CeremonyFile, is_upgrading: bool) -> Result<(), Failure> {
+    async fn share(&self, file: CeremonyFile) -> Result<(), Failure> {
+        // Until a new cluster has its level, each round would store the file in vain.
+        self.coordinator.permits(CeremonyParams::LEVEL)?;
         let source = tokio::fs::File::open(&file.path).await?;
         let (digest, _) = self
             .depot
@@ -116,12 +109,9 @@ impl CeremonySync {
             return Err(format!("{} is damaged: import it again", file.path.display()).into());
         }
         let (name, params) = (file.ceremony, CeremonyParams { k: file.k, digest });
-        match is_upgrading {
-            true => Ok(self.relay.tell_leader(KeepParams { params }).await?),
-            false => Ok(self
-                .relay
-                .tell_leader(KeepCeremony { name, params })
-                .await?),
-        }
+        Ok(self
+            .relay
+            .tell_leader(KeepCeremony { name, params })
+            .await?)
     }
 }

@@ -181,7 +181,7 @@ impl Services {
         known.is_ok_and(|it| it.state == PluginState::Ready && it.sharing == Some(Sharing::Public))
     }
 
-    /// `None` without a leader, or if it has an earlier version.
+    /// `None` without a leader.
     async fn params(&self, k: u32) -> Option<Availability> {
         self.relay.tell_leader(WantMidnightParams { k }).await.ok()
     }

@@ -74,12 +74,7 @@ fn verbs_of_plugins_and_circuits_keep_the_form_that_other_builds_of_a_cluster_kn
     is_written_as(&get, &expected);
     let download = DownloadCircuit {
         circuit: CIRCUIT,
-        part: None,
-    };
-    is_written_as(&download, &json!({"circuit_ir": {"circuit": circuit}}));
-    let download = DownloadCircuit {
-        circuit: CIRCUIT,
-        part: Some(1),
+        part: 1,
     };
     is_written_as(
         &download,
@@ -450,7 +445,7 @@ fn a_wrong_verb_and_invalid_arguments_are_refused() {
     }
     let submit = |circuit: Value, priority: u8| {
         let arguments = json!({"submit": {
-            "task": TASK.to_string(), "circuit": circuit, "input": null, "priority": priority, "verdict_ms": 0,
+            "task": TASK.to_string(), "circuit": circuit, "input": null, "priority": priority,
         }});
         read::<SubmitTask, _>(arguments.to_string().as_bytes())
     };

@@ -212,11 +212,7 @@ fn join_request(context: &Context) -> v1::JoinRequest {
         // A leader of release 0.1.4 requires the three marks beside the backends.
         backends: BACKENDS
             .iter()
-            .chain([
-                &aureole_api::internal::TOGETHER,
-                &aureole_api::internal::CEREMONIES,
-                &aureole_api::internal::PROGRESS,
-            ])
+            .chain(&aureole_api::internal::WORKER_MARKS)
             .map(ToString::to_string)
             .collect(),
         warm: Some(warm(&context.provers)),
