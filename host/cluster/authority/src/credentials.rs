@@ -4,10 +4,11 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_ledger::{CertificateFacts, CertificateId, Denylist, Digest, Revoked};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -208,10 +209,7 @@ impl Credentials {
 
     /// Logs why a connection failed, unless that was logged a moment ago.
     pub(crate) fn complain(&self, peer: Option<IpAddr>, reason: &str) {
-        let mut logged = self
-            .complaints
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut logged = self.complaints.lock();
         logged.retain(|_, at| at.elapsed() < QUIET_FOR);
         if logged.len() < COMPLAINTS_MAX && !logged.contains_key(reason) {
             logged.insert(reason.to_owned(), Instant::now());

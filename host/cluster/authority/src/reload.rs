@@ -5,8 +5,8 @@
 
 use std::error::Error;
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use tower::BoxError;
 use zeroize::Zeroizing;
@@ -52,7 +52,7 @@ impl Reloader {
         for file in &self.files {
             digest.update(Zeroizing::new(read_bytes(file).unwrap_or_default()));
         }
-        let (digest, before) = (digest.finalize().into(), *self.lock());
+        let (digest, before) = (digest.finalize().into(), *self.seen.lock());
         let refused_before = match before.digest == digest {
             true if before.refusals == 0 => return,
             true => before.refusals,
@@ -77,16 +77,12 @@ impl Reloader {
                 refused_before.saturating_add(1)
             }
         };
-        *self.lock() = Seen { digest, refusals };
+        *self.seen.lock() = Seen { digest, refusals };
     }
 
     /// Whether the files are wrong, so that the process could not start with them.
     pub fn refuses(&self) -> bool {
-        self.lock().refusals > 1
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Seen> {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+        self.seen.lock().refusals > 1
     }
 }
 

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aureole_ledger::{CertificateFacts, CertificateId, Millis};
+use parking_lot::Mutex;
 
 use crate::{Peer, now};
 
@@ -46,7 +47,7 @@ impl Sighting {
 impl Sightings {
     /// Notes a new connection, which counts as open until the result is dropped.
     pub(crate) fn note(&self, peer: &Peer, address: Option<IpAddr>) -> Arc<()> {
-        let (mut all, facts) = (self.lock(), &peer.facts);
+        let (mut all, facts) = (self.0.lock(), &peer.facts);
         if all.len() >= SIGHTINGS_MAX {
             all.retain(|_, it| it.is_connected());
         }
@@ -71,7 +72,7 @@ impl Sightings {
     /// The certificates that have not expired.
     #[must_use]
     pub fn all(&self) -> Vec<Sighting> {
-        let (all, now) = (self.lock(), now());
+        let (all, now) = (self.0.lock(), now());
         let valid = all.values().filter(|it| it.facts.expires_at / 1_000 > now);
         valid.cloned().collect()
     }
@@ -79,15 +80,11 @@ impl Sightings {
     /// The certificate of an open connection that expires first.
     #[must_use]
     pub fn first_to_expire(&self) -> Option<CertificateFacts> {
-        let all = self.lock();
+        let all = self.0.lock();
         let open = all
             .values()
             .filter(|it| it.is_connected())
             .map(|it| &it.facts);
         open.min_by_key(|it| it.expires_at).cloned()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<(CertificateId, Millis), Sighting>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

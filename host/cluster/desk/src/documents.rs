@@ -3,12 +3,13 @@
 //! Blobs never change, so an entry stays valid for as long as there is room for it.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use aureole_api::{Problem, codes};
 use aureole_ledger::Digest;
 use aureole_store::SharedBlobs;
 use aureole_worker_engine::together;
+use parking_lot::Mutex;
 use serde_json::Value;
 
 use crate::storage;
@@ -50,7 +51,7 @@ impl Documents {
     }
 
     async fn entry(&self, digest: &Digest) -> Result<Entry, Problem> {
-        if let Some(document) = self.kept().get(digest) {
+        if let Some(document) = self.kept.lock().get(digest) {
             return Ok(document.clone());
         }
         let bytes = self.depot.get(digest, DOCUMENT_BYTES_MAX).await;
@@ -63,15 +64,11 @@ impl Documents {
                     tracing::error!(%digest, %error, "a stored document is not valid JSON");
                     Problem::new(codes::node::STORAGE, "a stored document is damaged")
                 })?;
-        let mut kept = self.kept();
+        let mut kept = self.kept.lock();
         if kept.len() >= KEPT_MAX {
             kept.clear();
         }
         kept.insert(*digest, (inputs, document.clone()));
         Ok((inputs, document))
-    }
-
-    fn kept(&self) -> std::sync::MutexGuard<'_, BTreeMap<Digest, Entry>> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,13 +1,14 @@
 //! The files with which a caller proves on its own device: a plugin's component, and a circuit's public parameters.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use aureole_api::{Problem, codes};
 use aureole_ir::Field;
 use aureole_ledger::{CircuitId, Digest, Role};
 use aureole_verbs::{Blob, Caller, DescribeSetup, DownloadComponent, DownloadSetup};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use super::{
@@ -32,7 +33,7 @@ pub(crate) struct Setups(Mutex<BTreeMap<SetupName, Arc<OnceCell<Blob>>>>);
 
 impl Setups {
     fn entry(&self, name: SetupName) -> Arc<OnceCell<Blob>> {
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.0.lock();
         let files = kept.values().filter_map(|file| file.get());
         if files.map(|file| file.bytes.len()).sum::<usize>() > KEPT_BYTES_MAX {
             kept.retain(|known, _| *known == name);

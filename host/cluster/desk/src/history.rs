@@ -9,7 +9,7 @@
 mod claim;
 mod known;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use aureole_api::{Problem, codes};
@@ -17,6 +17,7 @@ use aureole_coordinator::Coordinator;
 use aureole_ledger::limits::AUDIT_WAITING_MAX;
 use aureole_ledger::{Command, State, TaskId, Visibility};
 use aureole_store::{Archive as _, ArchivedTask, Cache, Retention, SharedArchive, SqliteArchive};
+use parking_lot::Mutex;
 
 pub use self::known::{AcceptedRoots, ArchiveRoots, UnusableArchive, recognise, wait_for_copy};
 use crate::{Desk, no_history};
@@ -129,15 +130,13 @@ impl History {
 
     /// Records whether writes to the archive fail, for the health check.
     pub fn set_writes_fail(&self, fail: bool) {
-        let failed = self.0.failed_write.lock();
-        *failed.unwrap_or_else(PoisonError::into_inner) = fail.then(Instant::now);
+        *self.0.failed_write.lock() = fail.then(Instant::now);
     }
 
     /// Whether this process's writes to the archive fail. A server with a full disk, or without its
     /// synchronous replica, still answers reads.
     pub(crate) fn writes_fail(&self) -> bool {
-        let failed = self.0.failed_write.lock();
-        let failed = *failed.unwrap_or_else(PoisonError::into_inner);
+        let failed = *self.0.failed_write.lock();
         failed.is_some_and(|at| at.elapsed() < FAILED_WRITE_COUNTS)
     }
 

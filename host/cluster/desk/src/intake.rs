@@ -9,13 +9,14 @@
 )]
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aureole_api::Problem;
 use aureole_ledger::{
     CircuitId, CircuitState, Digest, Idempotency, Millis, PendingUploads, PluginState, Refusal,
     State, TaskId, TenantId,
 };
+use parking_lot::Mutex;
 
 use super::{Desk, refused};
 
@@ -144,7 +145,7 @@ impl Intake {
         incoming: Incoming,
         now: Millis,
     ) -> Result<Reservation, Refusal> {
-        let mut all = self.lock();
+        let mut all = self.0.lock();
         let own = all.entry(tenant.clone()).or_default();
         let others = || own.keys().filter(|other| **other != incoming);
         let check = |under_way| incoming.check(state, tenant, &under_way, now);
@@ -170,10 +171,6 @@ impl Intake {
             incoming,
         })
     }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<TenantId, BTreeMap<Incoming, u32>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 fn sum<'a>(incoming: impl Iterator<Item = &'a Incoming>) -> PendingUploads {
@@ -187,7 +184,7 @@ fn sum<'a>(incoming: impl Iterator<Item = &'a Incoming>) -> PendingUploads {
 
 impl Drop for Reservation {
     fn drop(&mut self) {
-        let mut all = self.intake.lock();
+        let mut all = self.intake.0.lock();
         let Some(own) = all.get_mut(&self.tenant) else {
             return;
         };
@@ -279,7 +276,7 @@ mod tests {
         drop(held);
         drop(intake.admit(&state, &acme, second, 1).unwrap());
         drop(beside);
-        assert!(intake.lock().is_empty());
+        assert!(intake.0.lock().is_empty());
     }
 
     #[test]
@@ -347,6 +344,6 @@ mod tests {
         let third = intake.admit(&state, &acme(), component(3), 1).unwrap_err();
         assert!(matches!(third, Refusal::Quota { used: 2, .. }), "{third}");
         drop((held, second));
-        assert!(intake.lock().is_empty());
+        assert!(intake.0.lock().is_empty());
     }
 }

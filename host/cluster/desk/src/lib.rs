@@ -60,7 +60,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::fmt;
 use std::ops::Deref;
-use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 
 use async_trait::async_trait;
 use aureole_api::{Problem, codes, rest};
@@ -71,6 +71,7 @@ use aureole_ledger::{CircuitId, Command, Outcome, Refusal, TaskId};
 use aureole_store::{ArchiveError, Depot, DepotError, SharedBlobs};
 use aureole_verbs::{Caller, Perform, Principal, Verb};
 use aureole_webhooks::Dispatcher;
+use parking_lot::Mutex;
 
 use crate::documents::Documents;
 use crate::history::{History, UnusableArchive};

@@ -1,7 +1,7 @@
 //! Puts a task's proof into one file, with all that its verification needs.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aureole_api::codes::proof::FILE_TOO_LARGE;
 use aureole_api::{Problem, ceremony, codes, rest};
@@ -11,6 +11,7 @@ use aureole_proof_file::{Bytes, CircuitBytes, Presentation, ProofFile, PublicInp
 use aureole_store::DepotError;
 use aureole_verbs::{Blob, Caller, GetProof, GetProofFile, GetReceipt, GetTask, Perform};
 use aureole_worker_engine::together;
+use parking_lot::Mutex;
 use serde_json::Value;
 
 use super::{Desk, Handle, blocking, erase::refuse_erased, storage};
@@ -36,12 +37,6 @@ pub(crate) struct CircuitParts {
     kept: Mutex<BTreeMap<(Digest, Digest), Arc<CircuitPart>>>,
     /// Held while a circuit is compressed, so that only one is in memory at its full size.
     compressing: Arc<tokio::sync::Mutex<()>>,
-}
-
-impl CircuitParts {
-    fn kept(&self) -> MutexGuard<'_, BTreeMap<(Digest, Digest), Arc<CircuitPart>>> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 // === impl Desk ===
@@ -144,7 +139,7 @@ impl Desk {
             &self.circuit_parts,
             (facts.circuit_digest, facts.key_digest),
         );
-        if let Some(part) = parts.kept().get(&digests) {
+        if let Some(part) = parts.kept.lock().get(&digests) {
             return Ok(Arc::clone(part));
         }
         let turn = Arc::clone(&parts.compressing).lock_owned().await;
@@ -183,7 +178,7 @@ impl Desk {
             verifying_key: verifying_key.map(Bytes),
         });
         if is_small {
-            let mut kept = parts.kept();
+            let mut kept = parts.kept.lock();
             if kept.len() >= KEPT_MAX {
                 kept.clear();
             }

@@ -5,11 +5,12 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use aureole_api::{Problem, codes};
 use aureole_ledger::TenantId;
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// The longest estimated wait. Clients time out after 30 s, and proxies after 60 s.
@@ -56,10 +57,6 @@ pub(crate) struct Ticket {
     estimate: Duration,
 }
 
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Queues {
     pub(crate) fn new(work: &'static str, at_once: usize) -> Arc<Self> {
         Arc::new(Self {
@@ -78,7 +75,7 @@ impl Queues {
         bytes: usize,
         estimate: Duration,
     ) -> Result<Ticket, Problem> {
-        let mut tenants = lock(&self.tenants);
+        let mut tenants = self.tenants.lock();
         let queue = tenants.get(tenant).and_then(Weak::upgrade);
         let queue = queue.unwrap_or_else(|| {
             let queue = Arc::new(Queue::new(self.at_once / 2));
@@ -86,7 +83,7 @@ impl Queues {
             tenants.insert(tenant.clone(), Arc::downgrade(&queue));
             queue
         });
-        let mut load = lock(&queue.load);
+        let mut load = queue.load.lock();
         let wait = load.estimate.mul_f64(load.pace);
         let free = BYTES_MAX.saturating_sub(self.bytes.load(Ordering::Relaxed));
         if wait >= WAIT_MAX || load.bytes + bytes > free {
@@ -159,7 +156,7 @@ impl Queue {
 
     /// Corrects the estimates by the time that some work took. One slow run, as after a start, at most doubles them.
     pub(crate) fn note_time(&self, estimate: Duration, took: Duration) {
-        let mut load = lock(&self.load);
+        let mut load = self.load.lock();
         let pace = took.div_duration_f64(estimate).min(3.0 * load.pace);
         load.pace = load.pace.midpoint(pace).max(0.1);
     }
@@ -167,7 +164,7 @@ impl Queue {
 
 impl Drop for Ticket {
     fn drop(&mut self) {
-        let mut load = lock(&self.queue.load);
+        let mut load = self.queue.load.lock();
         load.bytes -= self.bytes;
         load.estimate -= self.estimate;
         self.all_bytes.fetch_sub(self.bytes, Ordering::Relaxed);
@@ -209,7 +206,7 @@ mod tests {
         assert_eq!(held.each_ref().map(Vec::len), [8, 4, 2]);
         drop(held);
         assert_eq!(fill(&queues, "c", 4 << 20).len(), 8);
-        assert_eq!(lock(&queues.tenants).len(), 1);
+        assert_eq!(queues.tenants.lock().len(), 1);
     }
 
     #[tokio::test]

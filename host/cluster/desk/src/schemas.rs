@@ -4,7 +4,7 @@
 //! which ends at its limit. Each kind has a queue for each tenant, so costly checks delay no small one.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use aureole_api::{Problem, codes};
@@ -12,9 +12,10 @@ use aureole_ledger::{Digest, TenantId};
 use aureole_schema::{Cost, Schema};
 use aureole_store::Secret;
 use aureole_worker_engine::{SchemaProcesses, SchemaRefusal, SchemaVerdict, Subject, cores};
+use parking_lot::Mutex;
 use serde_json::Value;
 
-use crate::queue::{Queues, lock};
+use crate::queue::Queues;
 use crate::{Desk, blocking};
 
 /// Size of the cache of schemas: a hundred plugins with a parameter and an input schema each.
@@ -153,12 +154,12 @@ impl Desk {
     ) -> Result<Arc<PluginSchema>, Problem> {
         let key = (*description, name);
         let kept = &self.checker.schemas.kept;
-        if let Some(schema) = lock(kept).get(&key) {
+        if let Some(schema) = kept.lock().get(&key) {
             return Ok(Arc::clone(schema));
         }
         let document = self.documents.get(description).await?;
         let schema = Arc::new(blocking(move || PluginSchema::new(&document[name])).await?);
-        let mut kept = lock(kept);
+        let mut kept = kept.lock();
         if kept.len() >= KEPT_MAX {
             kept.clear();
         }

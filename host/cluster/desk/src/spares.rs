@@ -1,8 +1,5 @@
 //! Tells the ledger which circuits are in use, so that it forgets others first.
 
-use std::collections::BTreeSet;
-use std::sync::{MutexGuard, PoisonError};
-
 use aureole_api::{Problem, rest};
 use aureole_ledger::{CircuitId, commands::UseCircuit};
 use aureole_verbs::{Caller, KeepCircuit};
@@ -31,13 +28,13 @@ impl Desk {
     /// Records a use in the background, because a read must not wait for the disks or fail with them.
     pub(super) fn note_use(&self, circuit: CircuitId) {
         if let Some(command) = self.needed_use(circuit, false)
-            && self.lock_uses().insert(circuit)
+            && self.uses.lock().insert(circuit)
         {
             let desk = self.clone();
             tokio::spawn(async move {
                 // After a failure, the circuit's next use tries again.
                 drop(desk.coordinator.propose(command).await);
-                desk.lock_uses().remove(&circuit);
+                desk.uses.lock().remove(&circuit);
             });
         }
     }
@@ -48,9 +45,5 @@ impl Desk {
         self.coordinator
             .read(|state| command.is_needed(state))
             .then_some(command)
-    }
-
-    fn lock_uses(&self) -> MutexGuard<'_, BTreeSet<CircuitId>> {
-        self.uses.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

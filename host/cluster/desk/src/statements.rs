@@ -1,7 +1,6 @@
 //! Finds the circuit that a caller expects, and answers the requests for verdicts that reach the leader.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 
 use aureole_api::{Problem, ceremony, codes};
 use aureole_ir::Field;
@@ -10,8 +9,9 @@ use aureole_verbs::{
     Caller, Expected, GetStatement, Statement, StatementField, Verb, VerifyFile, VerifyProof,
     VerifyProofs,
 };
+use parking_lot::Mutex;
 
-use super::{Desk, Handle, circuits::reads, contracts::field, questions::Question, queue::lock};
+use super::{Desk, Handle, circuits::reads, contracts::field, questions::Question};
 
 /// Entries of the cache, at about 500 bytes each. A full cache is cleared.
 const KEPT_MAX: usize = 1024;
@@ -56,13 +56,13 @@ impl Desk {
 
     async fn statement(&self, caller: &Caller, expected: Expected) -> Result<Statement, Problem> {
         let name = (caller.tenant.clone(), expected);
-        let kept = lock(&self.statements).get(&name).cloned();
+        let kept = self.statements.lock().get(&name).cloned();
         let kept = kept.filter(|it| self.ready_facts(caller, &it.circuit).ok() == Some(it.facts));
         let mut statement = match kept {
             Some(statement) => statement,
             None => {
                 let statement = self.read_statement(caller, expected).await?;
-                let mut kept = lock(&self.statements);
+                let mut kept = self.statements.lock();
                 if kept.len() >= KEPT_MAX {
                     kept.clear();
                 }

@@ -1,7 +1,6 @@
 //! Tasks: submit, show, cancel.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aureole_api::{Problem, codes, rest};
 use aureole_coordinator::Trouble;
@@ -64,7 +63,7 @@ impl Desk {
         let id = labelled.submission.task;
         let work = async move {
             let turn = {
-                let mut submitting = desk.submitting();
+                let mut submitting = desk.submitting.lock();
                 submitting.retain(|_, turn| Arc::strong_count(turn) > 1);
                 Arc::clone(submitting.entry(id).or_default())
             };
@@ -131,12 +130,6 @@ impl Handle<CancelTask> for Desk {
 }
 
 impl Desk {
-    fn submitting(&self) -> MutexGuard<'_, BTreeMap<TaskId, Arc<tokio::sync::Mutex<()>>>> {
-        self.submitting
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// A repeated submission under the same idempotency key answers with the first one's task.
     async fn submit_task(
         &self,

@@ -11,7 +11,7 @@
 //! invalid proofs make a batch slower.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
@@ -20,9 +20,10 @@ use aureole_coordinator::{CircuitKey, Claim, SharedVerifier, Verdict, Verifier, 
 use aureole_ledger::{CircuitFacts, Digest, TenantId};
 use aureole_telemetry::VerifyMeters;
 use aureole_worker_engine::{Contract, Provers};
+use parking_lot::Mutex;
 
 use crate::questions::Screened;
-use crate::queue::{Queue, Queues, Ticket, lock};
+use crate::queue::{Queue, Queues, Ticket};
 use crate::storage;
 use crate::verifier::{ChildVerifier, LARGE_K, OTHER_KEY, same_key, verdicts_on};
 
@@ -127,7 +128,7 @@ impl Verifications {
         let ticket = queues.enter(tenant, bytes.sum(), estimate(facts, proofs.len()));
         let ticket = ticket.inspect_err(|_| self.meters.count("refused", proofs.len()))?;
         let (name, entered) = ((tenant.clone(), facts.circuit_digest), Instant::now());
-        let mut batchers = lock(&self.batchers);
+        let mut batchers = self.batchers.lock();
         let running = batchers
             .get(&name)
             .and_then(|it| it.0.upgrade().zip(it.1.upgrade()));
@@ -259,7 +260,7 @@ impl Queued {
             Some(reason) => Some(Verdict::Invalid { reason }),
             None => found.next(),
         });
-        let ended = *lock(&self.in_turn.ended);
+        let ended = *self.in_turn.ended.lock();
         Ok((verdicts.collect(), ended.max(self.entered)))
     }
 }
@@ -303,7 +304,7 @@ impl Verifier for InTurn {
                     .note_time(estimate(&self.facts, claims.len()), begun.elapsed());
             }
             self.all.meters.batch(claims.len());
-            *lock(&self.ended) = Instant::now();
+            *self.ended.lock() = Instant::now();
             return verdicts_on(claims, found);
         }
     }

@@ -4,12 +4,12 @@ mod repeater;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
 use aureole_coordinator::{CircuitKey, Claim, Verdict, Verifier, VerifyError};
 use aureole_ledger::{CircuitFacts, Completion, Digest};
 use aureole_worker_engine::{Contract, Provers, Verdicts};
+use parking_lot::Mutex;
 
 pub use self::repeater::Repeater;
 
@@ -70,21 +70,11 @@ impl ChildVerifier {
         repeater.ok_or_else(|| failed("it has no sandboxes"))
     }
 
-    fn large_circuits(&self) -> MutexGuard<'_, BTreeSet<Digest>> {
-        self.large_circuits
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(crate) fn provers(&self, circuit: &Digest) -> &Provers {
-        match self.large_circuits().contains(circuit) {
+        match self.large_circuits.lock().contains(circuit) {
             true => &self.large_provers,
             false => &self.provers,
         }
-    }
-
-    fn builds(&self) -> MutexGuard<'_, BTreeMap<Digest, String>> {
-        self.builds.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the verifying key for a proof file.
@@ -151,13 +141,13 @@ impl Verifier for ChildVerifier {
     }
 
     async fn build_for(&self, circuit: Digest) -> Result<String, VerifyError> {
-        if let Some(build) = self.builds().get(&circuit) {
+        if let Some(build) = self.builds.lock().get(&circuit) {
             return Ok(build.clone());
         }
         let crates = self.provers(&circuit).crates(&circuit).await;
         let crates = crates.map_err(failed)?;
         let build = format!("{}, {crates}", self.build());
-        let mut builds = self.builds();
+        let mut builds = self.builds.lock();
         if builds.len() >= BUILDS_MAX {
             builds.clear();
         }
@@ -177,7 +167,7 @@ impl Verifier for ChildVerifier {
 
     fn expect_key(&self, facts: &CircuitFacts) {
         if facts.k >= LARGE_K {
-            self.large_circuits().insert(facts.circuit_digest);
+            self.large_circuits.lock().insert(facts.circuit_digest);
         }
         self.provers(&facts.circuit_digest).expect_key(
             facts.circuit_digest,

@@ -12,12 +12,13 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use aureole_api::Problem;
 use aureole_ledger::{Digest, KeyId, Role, TenantId};
 use aureole_verbs::{Authenticate, Caller, Credential, Gateway, KeyHash};
+use parking_lot::Mutex;
 
 use super::Relay;
 use super::tokens::Tokens;
@@ -74,7 +75,7 @@ impl AuthCache {
         let Credential::Token(subject) = &caller.credential else {
             return;
         };
-        let mut accepted = self.accepted.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut accepted = self.accepted.lock();
         if accepted.len() >= REMEMBERED_MAX {
             accepted.clear();
         }
@@ -88,7 +89,7 @@ impl AuthCache {
         let Credential::Token(subject) = &caller.credential else {
             return true;
         };
-        let accepted = self.accepted.lock().unwrap_or_else(PoisonError::into_inner);
+        let accepted = self.accepted.lock();
         let until = accepted.get(&(caller.tenant.clone(), subject.clone()));
         until.is_some_and(|until| *until > now)
     }
@@ -107,7 +108,7 @@ impl AuthCache {
         if self.bootstrap.is_some_and(|first| first.matches(key)) {
             return self.administrator();
         }
-        let remembered = self.lock();
+        let remembered = self.remembered.lock();
         let known = remembered.get(&key.id)?;
         let fresh = known.until > Instant::now() && known.key.matches(key);
         fresh.then(|| known.caller.clone())
@@ -115,14 +116,14 @@ impl AuthCache {
 
     /// Whether a key was valid at its last lookup, even if the entry has expired.
     fn has_remembered(&self, key: &KeyHash) -> bool {
-        let remembered = self.lock();
+        let remembered = self.remembered.lock();
         let known = remembered.get(&key.id);
         known.is_some_and(|known| known.key.matches(key))
     }
 
     /// Joins a key's running lookup, or begins one. Otherwise a burst with one valid key would count as many unknown keys.
     fn lookup(&self, key: &KeyHash) -> Arc<Lookup> {
-        let mut lookups = self.lookups.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut lookups = self.lookups.lock();
         let running = lookups.get(&(key.id, key.secret)).and_then(Weak::upgrade);
         running.filter(|it| !it.initialized()).unwrap_or_else(|| {
             let lookup = Arc::new(Lookup::new());
@@ -134,7 +135,7 @@ impl AuthCache {
 
     /// Removes a key that is no longer valid.
     fn forget(&self, key: &KeyHash) {
-        let mut remembered = self.lock();
+        let mut remembered = self.remembered.lock();
         if remembered
             .get(&key.id)
             .is_some_and(|known| known.key.matches(key))
@@ -144,7 +145,7 @@ impl AuthCache {
     }
 
     fn remember(&self, key: &KeyHash, caller: &Caller) {
-        let mut remembered = self.lock();
+        let mut remembered = self.remembered.lock();
         if remembered.len() >= REMEMBERED_MAX {
             remembered.clear();
         }
@@ -154,12 +155,6 @@ impl AuthCache {
             until: Instant::now() + REMEMBERED_FOR,
         };
         remembered.insert(key.id, known);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<KeyId, CachedCaller>> {
-        self.remembered
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -8,13 +8,13 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use aureole_api::{Problem, codes};
 use aureole_gateway::network;
 use aureole_ledger::KeyId;
 use aureole_verbs::KeyHash;
+use parking_lot::Mutex;
 
 /// An address earns one lookup per interval. Ten a second are no burden for a leader that answers
 /// thousands, and at that rate a hundred thousand years are too few to guess a key.
@@ -53,7 +53,7 @@ impl UnknownKeyLimiter {
     /// # Errors
     /// `access.unknown_keys` if the address is over its limit.
     pub(super) fn count(&self, client: IpAddr, now: Instant) -> Result<IpAddr, Problem> {
-        let mut paid = self.lock();
+        let mut paid = self.paid.lock();
         let mut client = network(client);
         if paid.len() >= ADDRESSES_MAX && !paid.contains_key(&client) {
             paid.retain(|_, until| *until > now);
@@ -75,14 +75,14 @@ impl UnknownKeyLimiter {
 
     /// Refunds a lookup: the key was valid, or no leader answered.
     pub(super) fn give_back(&self, counted: IpAddr) {
-        if let Some(until) = self.lock().get_mut(&counted) {
+        if let Some(until) = self.paid.lock().get_mut(&counted) {
             *until = until.checked_sub(INTERVAL).unwrap_or(*until);
         }
     }
 
     /// Caches a key as invalid.
     pub(super) fn refuse(&self, key: &KeyHash, now: Instant) {
-        let mut refused = self.refused();
+        let mut refused = self.refused.lock();
         if refused.len() >= REFUSED_MAX {
             refused.clear();
         }
@@ -91,17 +91,9 @@ impl UnknownKeyLimiter {
 
     /// Whether a key was found invalid a moment ago.
     pub(super) fn has_refused(&self, key: &KeyHash, now: Instant) -> bool {
-        let refused = self.refused();
+        let refused = self.refused.lock();
         let known = refused.get(&key.id);
         known.is_some_and(|(known, until)| *until > now && known.matches(key))
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<IpAddr, Instant>> {
-        self.paid.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn refused(&self) -> MutexGuard<'_, BTreeMap<KeyId, (KeyHash, Instant)>> {
-        self.refused.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -165,7 +157,7 @@ mod tests {
         for id in 0..2 * REFUSED_MAX as u64 {
             unknown_keys.refuse(&key(id, b"wrong"), now);
         }
-        assert!(unknown_keys.refused().len() <= REFUSED_MAX);
+        assert!(unknown_keys.refused.lock().len() <= REFUSED_MAX);
     }
 
     #[test]
@@ -185,7 +177,7 @@ mod tests {
             0,
             "they share a count"
         );
-        assert!(unknown_keys.lock().len() <= ADDRESSES_MAX + 1);
+        assert!(unknown_keys.paid.lock().len() <= ADDRESSES_MAX + 1);
         // Expired entries make room.
         let later = now + INTERVAL * (BURST + 1);
         assert_eq!(all(&unknown_keys, "198.51.100.2", later), BURST);

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use aureole_api::{Problem, codes};
@@ -17,6 +17,7 @@ use aureole_desk::verdicts::Verifications;
 use aureole_ledger::{Digest, KeyId, TenantId};
 use aureole_telemetry::causes;
 use aureole_verbs::{Caller, Credential, Expected, GetStatement, Statement};
+use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use super::{CircuitFiles, Relay};
@@ -101,7 +102,7 @@ impl GatewayVerifier {
                     return Ok(None);
                 }
                 // A file may be lost or damaged, so the next request fetches it again.
-                let forget = |_: &Problem| drop(self.keys.lock().remove(&digests(&known)));
+                let forget = |_: &Problem| drop(self.keys.0.lock().remove(&digests(&known)));
                 let (found, ended) = queued.verdicts().await.inspect_err(forget)?;
                 (Ok(found), ended)
             }
@@ -158,7 +159,7 @@ impl GatewayVerifier {
             return false;
         };
         if made.is_err_and(|failed| failed.elapsed() > RETRY_AFTER) {
-            self.keys.lock().remove(&digests(statement));
+            self.keys.0.lock().remove(&digests(statement));
         }
         made.is_ok()
     }
@@ -173,7 +174,7 @@ impl GatewayVerifier {
         let made = async {
             match &self.files {
                 Some(files) => {
-                    let emptied = || self.keys.lock().retain(|_, it| it.get() != Some(&Ok(())));
+                    let emptied = || self.keys.0.lock().retain(|_, it| it.get() != Some(&Ok(())));
                     files.fetch(relay, caller, statement, emptied).await?;
                 }
                 None => self.verifications.expect_key(&statement.facts),
@@ -207,14 +208,10 @@ fn digests(statement: &Statement) -> (Digest, Digest) {
 
 impl<K: Ord, V: Default> Cache<K, V> {
     fn entry(&self, name: K) -> Arc<V> {
-        let mut kept = self.lock();
+        let mut kept = self.0.lock();
         if kept.len() >= KEPT_MAX {
             kept.clear();
         }
         Arc::clone(kept.entry(name).or_default())
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<K, Arc<V>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

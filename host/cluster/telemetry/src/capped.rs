@@ -2,7 +2,8 @@
 //! reached, later ones share one name.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use crate::limits::OTHER;
 
@@ -26,7 +27,7 @@ impl CappedLabel {
     /// The value that counts: the given one, or [`OTHER`] past the bound. What has the form of no
     /// code is [`OTHER`] too.
     pub(crate) fn name<'a>(&self, value: &'a str) -> &'a str {
-        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen = self.seen.lock();
         if seen.contains(value) {
             return value;
         }

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use aureole_verbs::Availability;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::{BuiltIn, Mirror, RELEASE};
@@ -96,7 +96,7 @@ impl Downloads {
         is_present: impl FnOnce() -> bool,
         download: impl FnOnce(Mirror, PathBuf) -> F,
     ) -> Availability {
-        let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut latest = self.latest.lock();
         // Read before the folder, or a download that ends in between would look like a failure.
         let ended = latest.get(name).map(|it| it.peek().copied());
         match (&self.mirror, ended) {

@@ -4,8 +4,8 @@ mod callers;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use aureole_channels::Addressee;
@@ -23,6 +23,7 @@ use aureole_store::{Cache, Depot, DepotConfig, InputVault, SharedBlobs};
 use aureole_telemetry::Meters;
 use aureole_webhooks::{Dispatcher, Sender, SystemResolver};
 use aureole_worker_engine::{Provers, ProversConfig, Sandboxes};
+use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -252,11 +253,7 @@ impl Member {
             member: self.coordinator.id(),
         };
         let archivist = tokio::spawn(archivist::run(desk, self.copies.clone(), stop.clone()));
-        let listener = self
-            .listener
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .take();
+        let listener = self.listener.lock().take();
         background.push(archivist);
         if let Some(listener) = listener {
             let signer = certificates.authority.clone().map(|authority| Signer {
@@ -273,10 +270,7 @@ impl Member {
                 stop,
             )?);
         }
-        self.background
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .extend(background);
+        self.background.lock().extend(background);
         Ok(local)
     }
 
@@ -453,10 +447,7 @@ impl Member {
 
     /// Shuts down. The node's cancellation token must already be cancelled.
     pub(super) async fn stop(self) {
-        let background = self
-            .background
-            .into_inner()
-            .unwrap_or_else(PoisonError::into_inner);
+        let background = self.background.into_inner();
         for task in background {
             if let Err(error) = task.await {
                 tracing::error!(%error, "a background task did not shut down cleanly");
