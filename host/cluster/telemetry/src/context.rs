@@ -3,22 +3,23 @@
 //! `traceparent: 00-TRACE(32 hex)-SPAN(16 hex)-FLAGS(2 hex)`. `tracestate` is not passed on: it is
 //! other systems' text, and would go through every queue of ours.
 
+use std::collections::HashMap;
+use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::SystemTime;
 
-use opentelemetry::trace::{
-    Span as _, SpanContext, SpanId, TraceContextExt as _, TraceFlags, TraceId, TraceState,
-    Tracer as _,
-};
+use opentelemetry::propagation::TextMapPropagator as _;
+use opentelemetry::trace::{Span as _, TraceContextExt as _, Tracer as _};
 use opentelemetry::{Context, KeyValue, global};
+use opentelemetry_sdk::propagation::TraceContextPropagator;
 use tracing::Span;
 use tracing_opentelemetry::OpenTelemetrySpanExt as _;
 
 /// The header, and gRPC's metadata.
 pub const TRACEPARENT: &str = "traceparent";
 
-/// Longest traceparent that is looked at. One of version 00 has 55 characters; a later one may have more.
-const HEADER_MAX: usize = 256;
+/// A traceparent of version 00 has 55 bytes, and a later one may have more. The propagator would accept shortened ids.
+const HEADER_BYTES: RangeInclusive<usize> = 55..=256;
 
 /// The name under which spans that are told afterwards come.
 const SCOPE: &str = "aureole";
@@ -48,7 +49,7 @@ pub fn adopt(span: &Span, traceparent: Option<&str>) {
     }
     if let Some(parent) = traceparent.and_then(parse) {
         // This fails only without a collector, or too late. Then the span has no parent.
-        let _ = span.set_parent(Context::new().with_remote_span_context(parent));
+        let _ = span.set_parent(parent);
     }
     let context = span.context();
     let span_context = context.span().span_context().clone();
@@ -63,10 +64,7 @@ pub fn traceparent(span: &Span) -> Option<String> {
     if !is_on() {
         return None;
     }
-    let context = span.context();
-    let of_span = context.span();
-    let context = of_span.span_context();
-    context.is_valid().then(|| write(context))
+    write(&span.context())
 }
 
 /// Records a span that is already over, such as the time in a queue.
@@ -86,47 +84,24 @@ pub fn past(
         .span_builder(name)
         .with_start_time(start)
         .with_attributes(attributes);
-    let parent = Context::new().with_remote_span_context(parent);
     tracer
         .build_with_context(builder, &parent)
         .end_with_timestamp(end);
 }
 
-fn write(context: &SpanContext) -> String {
-    format!(
-        "00-{}-{}-{:02x}",
-        context.trace_id(),
-        context.span_id(),
-        context.trace_flags().to_u8()
-    )
+fn write(context: &Context) -> Option<String> {
+    let mut headers = HashMap::new();
+    TraceContextPropagator::new().inject_context(context, &mut headers);
+    headers.remove(TRACEPARENT)
 }
 
-/// Reads a traceparent strictly: small hex digits, no id of zeros. Of a version after 00 the parts that it
-/// has in common with 00 count (W3C Trace Context, section 4.3).
-fn parse(text: &str) -> Option<SpanContext> {
-    let hex = |part: &str| {
-        part.bytes()
-            .all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
-    };
-    if text.len() > HEADER_MAX || !text.is_ascii() {
+fn parse(text: &str) -> Option<Context> {
+    if !HEADER_BYTES.contains(&text.len()) {
         return None;
     }
-    let mut parts = text.splitn(5, '-');
-    let (version, trace) = (parts.next()?, parts.next()?);
-    let (span, flags) = (parts.next()?, parts.next()?);
-    let sizes = (version.len(), trace.len(), span.len(), flags.len());
-    if sizes != (2, 32, 16, 2) || ![version, trace, span, flags].into_iter().all(hex) {
-        return None;
-    }
-    let has_more = parts.next().is_some();
-    if version == "ff" || (version == "00" && has_more) {
-        return None;
-    }
-    let trace = TraceId::from_hex(trace).ok()?;
-    let span = SpanId::from_hex(span).ok()?;
-    let flags = TraceFlags::new(u8::from_str_radix(flags, 16).ok()?) & TraceFlags::SAMPLED;
-    let context = SpanContext::new(trace, span, flags, true, TraceState::default());
-    context.is_valid().then_some(context)
+    let headers = HashMap::from([(TRACEPARENT.to_owned(), text.to_owned())]);
+    let context = TraceContextPropagator::new().extract_with_context(&Context::new(), &headers);
+    context.has_active_span().then_some(context)
 }
 
 #[cfg(test)]
@@ -140,9 +115,9 @@ mod tests {
 
     #[test]
     fn a_traceparent_is_read_and_written_as_it_is() {
-        assert_eq!(write(&parse(GOOD).unwrap()), GOOD);
+        assert_eq!(write(&parse(GOOD).unwrap()).unwrap(), GOOD);
         let unsampled = GOOD.replace("-01", "-00");
-        assert_eq!(write(&parse(&unsampled).unwrap()), unsampled);
+        assert_eq!(write(&parse(&unsampled).unwrap()).unwrap(), unsampled);
     }
 
     #[test]
@@ -151,7 +126,7 @@ mod tests {
             GOOD.replace("00-4b", "01-4b"),
             format!("{}-more", GOOD.replace("00-4b", "cc-4b")),
         ] {
-            assert_eq!(write(&parse(&later).unwrap()), GOOD, "{later}");
+            assert_eq!(write(&parse(&later).unwrap()).unwrap(), GOOD, "{later}");
         }
     }
 
@@ -160,6 +135,7 @@ mod tests {
         for text in [
             "",
             "00",
+            "00-4b-f0-01",
             &GOOD.to_uppercase(),
             &GOOD.replace("00-4b", "ff-4b"),
             &GOOD.replace("4bf92f3577b34da6a3ce929d0e0e4736", &"0".repeat(32)),

@@ -3,6 +3,8 @@
 //! `@timestamp`, `level`, `target`, `message`, then the fields of the event, then those of the spans
 //! around it, from the innermost outwards; the first of a name counts. So `trace_id`, `request_id`,
 //! `tenant` and `task` stand at the top of every line that has them.
+//!
+//! The crate `json-subscriber` would repeat a name that an event and its span share, and drop an error's causes.
 
 use std::fmt;
 
