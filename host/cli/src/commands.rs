@@ -88,8 +88,8 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Member(verb) => member::run(&context, verb).await?,
         #[cfg(feature = "apps")]
         Command::Liabilities(verb) => liabilities::run(&context, verb).await?,
-        Command::Completions { shell } => shell::completions(shell)?,
-        Command::Man { folder } => shell::pages(&folder)?,
+        Command::Completions { shell } => shell::completions(&context, shell)?,
+        Command::Man { folder } => shell::pages(&context, &folder)?,
         Command::Child(_) => anyhow::bail!(
             "only a node starts its child processes; this command is not for manual use"
         ),

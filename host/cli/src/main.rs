@@ -39,7 +39,8 @@ fn main() -> ExitCode {
             .map_or(error, arguments::help::with_tip)
             .exit()
     });
-    // Before anything else: the first multiplication in a field would be the end.
+    print::set_output(arguments.output);
+    // Before any work: the first multiplication in a field would be the end.
     if let Err(error) = aureole_prover::processor() {
         print::failure(arguments.output, &error.into(), false);
         return ExitCode::FAILURE;

@@ -1,5 +1,8 @@
 //! Prints results as text, or as one JSON document on standard output.
 //!
+//! With `--output json`, only [`result`], [`json_part`] and [`announcement`] reach standard output. Any line of text
+//! goes to standard error then, so no command can spoil its document.
+//!
 //! The reader may close the output early (`aureole plugin list | head -1`). Then a command ends
 //! silently, and a node keeps running.
 
@@ -9,6 +12,7 @@ mod cures;
 
 use std::fmt::Display;
 use std::io::{self, Write as _};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use aureole_client::codes::access;
 use aureole_client::{Problem, rest};
@@ -37,9 +41,17 @@ const SHOW_A_KEY: &str = "Give the file with the key in --key-file or AUREOLE_KE
 pub(crate) const FORGEABLE: &str =
     "the node runs with --unsafe-setup: anybody can forge its proofs for Ethereum";
 
+/// Whether standard output takes only JSON. Like the stream, this belongs to the whole process.
+static ONLY_JSON: AtomicBool = AtomicBool::new(false);
+
 /// Prints a line of a command's result, formatted.
 macro_rules! say {
     ($($text:tt)*) => { line(format_args!($($text)*)) };
+}
+
+/// Sets what standard output takes from here on.
+pub(crate) fn set_output(output: Output) {
+    ONLY_JSON.store(output == Output::Json, Ordering::Relaxed);
 }
 
 /// Prints a result: as JSON, or with the function for people.
@@ -49,10 +61,15 @@ pub(crate) fn result<T: Serialize>(
     text: impl FnOnce(&T),
 ) -> anyhow::Result<()> {
     match output {
-        Output::Json => line(serde_json::to_string(value)?),
+        Output::Json => exit_unless_written(out(serde_json::to_string(value)?)),
         Output::Text => text(value),
     }
     Ok(())
+}
+
+/// Prints a part of a JSON document that is too long to hold in memory. The last part ends the line.
+pub(crate) fn json_part(text: impl Display) {
+    exit_unless_written(write!(io::stdout(), "{}", escaped(text, LAYOUT)));
 }
 
 /// A document of the API, with the digest of its circuit's verifying key if the command knows that.
@@ -66,7 +83,11 @@ pub(crate) struct WithKey<T> {
 
 /// Prints a line of a command's result. If the reader has closed the output, the command ends here.
 pub(crate) fn line(text: impl Display) {
-    let Err(error) = out(text) else {
+    exit_unless_written(out_as_text(text));
+}
+
+fn exit_unless_written(written: io::Result<()>) {
+    let Err(error) = written else {
         return;
     };
     if error.kind() == io::ErrorKind::BrokenPipe {
@@ -80,7 +101,7 @@ pub(crate) fn line(text: impl Display) {
 
 /// Prints a node's messages. If the reader has closed the output, the node continues.
 pub(crate) fn announce(text: impl Display) {
-    let _ = out(text);
+    let _ = out_as_text(text);
 }
 
 /// Announces a document: as JSON, or with the function for people.
@@ -90,7 +111,7 @@ pub(crate) fn announcement<T: Serialize>(
     text: impl FnOnce(&T),
 ) -> anyhow::Result<()> {
     match output {
-        Output::Json => announce(serde_json::to_string(value)?),
+        Output::Json => drop(out(serde_json::to_string(value)?)),
         Output::Text => text(value),
     }
     Ok(())
@@ -121,6 +142,14 @@ fn escaped(text: impl Display, kept: &[char]) -> String {
         }
     }
     plain
+}
+
+fn out_as_text(text: impl Display) -> io::Result<()> {
+    if ONLY_JSON.load(Ordering::Relaxed) {
+        remark(text);
+        return Ok(());
+    }
+    out(text)
 }
 
 fn out(text: impl Display) -> io::Result<()> {

@@ -1,173 +1,113 @@
 //! The shape of the commands' JSON output and of a node's metrics: names and types, without values.
 
-use std::fs;
+mod script;
+
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 use serde_json::{Map, Value, json};
 
-use super::{Caller, Interfaces, import_ceremony};
-use crate::key::KEY;
+use self::script::{Line, Terminal};
+use super::{Interfaces, import_ceremony, of_program};
+use crate::cluster::{Cluster, Layout};
 use crate::node::{Node, Options};
+use crate::receiver::Receiver;
+use crate::wait::{PATIENCE, eventually};
 use crate::{http, place};
 
-/// What the node is told: where its figures are, and that webhooks may go to the loopback interface.
-const CONFIG: &str = "[metrics]\nlisten = \"127.0.0.1:0\"\n[webhooks]\nenabled = true\nallow = [\"127.0.0.0/8\"]\nallow_http = true\nports = [9065]\n";
+/// How long the node repeats a delivery: longer than the commands for webhooks take.
+const DELIVERY_MS: u64 = 600_000;
 
-/// Every command that prints a document, save those that build a crate or need a cluster, in an order in which
-/// each finds what it needs. What stands in braces is known from the lines before.
-const LINES: &[&str] = &[
-    "prove cubic-c --input input.json -o made",
-    // A log of two leaves has a proof for each.
-    "prove cubic-c --input input.json",
-    "me",
-    "health",
-    "errors",
-    "errors plugin.unknown",
-    "plugin upload {component}",
-    "plugin list",
-    "plugin show cubic-c",
-    "plugin check {component}",
-    "plugin inspect {component}",
-    "plugin layout {component}",
-    "plugin prove {component} --input input.json",
-    "plugin fuzz {component} --input input.json",
-    "plugin test {component} --examples .",
-    "plugin share cubic-c --public",
-    "plugin key new signer",
-    "plugin key show signer",
-    "plugin new printed",
-    "circuit show cubic-c",
-    "circuit check cubic-c --input input.json",
-    "prove --local {component} --input input.json",
-    "verify made",
-    "verify made --on-node",
-    "task submit cubic-c --input input.json",
-    "task list --state done",
-    "task show {task}",
-    "task explain {task}",
-    "task watch {task}",
-    "task bundle {task} -o bundle",
-    "top --json",
-    "admin tenant set printed",
-    "admin tenant list",
-    "admin tenant show printed",
-    "admin tenant suspend printed",
-    "admin tenant resume printed",
-    "admin key new --role auditor",
-    "admin key list",
-    "admin key revoke {new}",
-    "admin quota printed --live-tasks 5",
-    "admin usage printed",
-    "admin audit",
-    "admin reverify {circuit}",
-    "admin bootstrap-key",
-    "receipts key",
-    "receipts checkpoint",
-    "receipts show {task} -o receipt.json",
-    "receipts show {task}",
-    "receipts verify receipt.json --key {key}",
-    "receipts inclusion receipt.json --key {key}",
-    "receipts consistency checkpoint --key {key}",
-    "receipts audit --key {key}",
-    "verifying-key publish printed {circuit}",
-    "verifying-key list",
-    "verifying-key show printed",
-    "verifying-key show {circuit}",
-    "worker list",
-    "webhook create http://127.64.65.9:9065/printed",
-    "webhook list",
-    "webhook show {webhook}",
-    "webhook deliveries {webhook}",
-    "webhook test {webhook}",
-    "webhook replay {webhook} {task}",
-    "webhook delete {webhook}",
-    "cluster init --dir cluster --coordinators 127.0.0.1:7400 --workers 1 --enrol",
-    "cluster certificate --dir cluster --role worker --name more -o more",
-    "cluster token new --dir cluster --role worker",
-    "migrate --dry-run",
-];
-
-/// What later lines know: how the line begins, the name, and where in its document it stands.
-const KNOWN: [(&str, &str, &str); 5] = [
-    ("prove cubic-c --input input.json -o", "{task}", "/id"),
-    (
-        "prove cubic-c --input input.json -o",
-        "{circuit}",
-        "/circuit",
-    ),
-    ("admin key new", "{new}", "/key/id"),
-    ("receipts key", "{key}", ""),
-    ("webhook create", "{webhook}", "/id"),
-];
-
-/// Reads the interfaces that only a running node shows, at one that has made some proofs.
+/// Runs every command with `--output json`, and reads the interfaces that only a running node shows.
 ///
 /// # Errors
-/// When the node does not start, or a command prints nothing.
+/// When a command is in neither script, ends otherwise than its script says, or prints anything but one document.
 pub async fn of_node() -> anyhow::Result<Interfaces> {
+    let for_node = script::read("node")?;
+    let for_cluster = script::read("cluster")?;
+    check_complete(&[&for_node, &for_cluster])?;
+    let interfaces = with_node(&for_node).await?;
+    with_cluster(&for_cluster).await?;
+    Ok(interfaces)
+}
+
+/// Fails if the program's help has a command that no line runs.
+fn check_complete(scripts: &[&[Line]]) -> anyhow::Result<()> {
+    let interfaces = of_program(&place::binary()?)?;
+    let commands = interfaces.get("commands").and_then(Value::as_object);
+    let is_run = |name: &&String| {
+        let mut lines = scripts.iter().copied().flatten();
+        lines.any(|line| format!("aureole {} ", line.command).starts_with(&format!("{name} ")))
+    };
+    let commands = commands.context("the program has no commands")?;
+    let missing = Vec::from_iter(commands.keys().filter(|name| !is_run(name)));
+    ensure!(
+        missing.is_empty(),
+        "no line runs {missing:?}: add one to a script in tests/src/released/output"
+    );
+    Ok(())
+}
+
+async fn with_node(lines: &[Line]) -> anyhow::Result<Interfaces> {
     // Only a worker that has a ceremony's parameters prints `ceremony_k`.
     let params = tempfile::tempdir()?;
     import_ceremony(params.path())?;
     let ceremony = json!(params.path().join("bn254"));
-    let config = format!("ceremony_dir = {ceremony}\n{CONFIG}");
+    // Only a delivery that fails prints `failure`.
+    let receiver = Receiver::answering(500)?;
+    let webhooks = Receiver::config(&[&receiver], DELIVERY_MS);
     let node = Node::start_with(Options {
-        config,
+        config: format!(
+            "ceremony_dir = {ceremony}\n[metrics]\nlisten = \"127.0.0.1:0\"\n{webhooks}"
+        ),
         ..Options::default()
     })?;
     let node = node.having(&["cubic-c"]).await?;
-    let caller = Caller {
-        url: node.url().to_owned(),
-        key: KEY.to_owned(),
-    };
     let folder = tempfile::tempdir()?;
-    let printed = printed(&caller, folder.path(), &place::plugin_path("cubic-c")?)?;
+    let mut terminal = Terminal::open(folder.path(), node.url())?;
+    terminal.define("component", place::plugin_path("cubic-c")?.display());
+    terminal.define(
+        "checkout",
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("..").display(),
+    );
+    terminal.define("data", node.data_dir().display());
+    terminal.define("receiver", receiver.url());
+    let mut printed = Map::new();
+    for line in lines {
+        let ran = terminal.run(line)?;
+        let document = terminal.check(line, &ran)?;
+        printed.insert(line.command.clone(), made_of(&document));
+    }
     Ok(Interfaces::from([
-        ("output", printed),
+        ("output", printed.into()),
         ("metrics", metrics(node.metrics_url()?)?),
     ]))
 }
 
-/// Runs every command that prints a document, in an empty folder, and returns how each document is made.
-fn printed(caller: &Caller, folder: &Path, component: &Path) -> anyhow::Result<Value> {
-    let example = json!({"name": "good", "input": {"x": 3}, "expect": "proves"});
-    fs::create_dir(folder.join("examples"))?;
-    fs::write(folder.join("examples/good.json"), example.to_string())?;
-    fs::write(folder.join("input.json"), example["input"].to_string())?;
-    let mut known = vec![("{component}", component.display().to_string())];
-    let mut printed = Map::new();
-    for line in LINES {
-        let filled = known
-            .iter()
-            .fold((*line).to_owned(), |line, (name, value)| {
-                line.replace(name, value)
-            });
-        let arguments = ["--output", "json"].into_iter().chain(filled.split(' '));
-        let ran = caller.run(folder, &arguments.collect::<Vec<_>>())?;
-        ensure!(
-            !ran.stdout.is_empty(),
-            "aureole {filled} prints nothing: {}",
-            ran.stderr
-        );
-        // Keys and checkpoints are lines of text in any case.
-        let document = serde_json::from_str(&ran.stdout)
-            .unwrap_or_else(|_| Value::from(ran.stdout.trim_end()));
-        if document.is_string() {
-            let name = line.split(' ').next_back().unwrap_or_default();
-            fs::write(folder.join(name), &ran.stdout)?;
-        }
-        for (_, name, place) in KNOWN.iter().filter(|(begins, ..)| line.starts_with(begins)) {
-            let value = document.pointer(place).and_then(Value::as_str);
-            known.push((
-                name,
-                value
-                    .with_context(|| format!("{line}: no {name}"))?
-                    .to_owned(),
-            ));
-        }
-        printed.insert((*line).to_owned(), made_of(&document));
+/// The shapes are not recorded here, because a member that answers late leaves fields empty.
+async fn with_cluster(lines: &[Line]) -> anyhow::Result<()> {
+    let layout = Layout {
+        workers: 1,
+        ..Layout::default()
+    };
+    let mut cluster = Cluster::with_plugins(layout, &["cubic-c"]).await?;
+    // Without a worker, a task stays in the queue until it is cancelled.
+    cluster.server_mut("w1")?.stop(PATIENCE)?;
+    let mut terminal = Terminal::open(cluster.folder(), cluster.url("c1")?)?;
+    let third = cluster.server("c3")?.internal.as_ref();
+    terminal.define("third", third.context("c3 has no address")?);
+    terminal.define("config", cluster.server("c1")?.config().display());
+    for line in lines {
+        // A command fails during an election, and until the cluster's level has risen.
+        let ran = eventually(&line.command, || async {
+            let ran = terminal.run(line)?;
+            eprint!("{}", ran.stderr);
+            Ok((ran.code == Some(line.exit_code)).then_some(ran))
+        })
+        .await?;
+        terminal.check(line, &ran)?;
     }
-    Ok(printed.into())
+    Ok(())
 }
 
 /// The families of a page for Prometheus, with their labels.

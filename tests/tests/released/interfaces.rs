@@ -38,6 +38,6 @@ fn commands_flags_and_error_codes_lose_nothing() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn what_commands_print_and_a_collector_reads_loses_nothing() -> anyhow::Result<()> {
+async fn every_command_prints_only_json_and_no_field_or_metric_is_lost() -> anyhow::Result<()> {
     all_stay(&of_node().await?)
 }

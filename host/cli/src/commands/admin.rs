@@ -4,7 +4,7 @@ mod quotas;
 
 use std::time::SystemTime;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use aureole_client::rest::{KeyRequest, Role, TenantRequest, Timestamp};
 use aureole_node::ApiKey;
 use serde_json::json;
@@ -12,6 +12,7 @@ use serde_json::json;
 use super::{restore, reverify};
 use crate::arguments::{Admin, Key, KeyRole, Tenant};
 use crate::context::Context;
+use crate::output::Output;
 use crate::print;
 
 /// Runs the verb.
@@ -30,6 +31,10 @@ pub(crate) async fn run(context: &Context, verb: Admin) -> anyhow::Result<()> {
             tenant,
             csv,
         } => {
+            ensure!(
+                !(csv && context.output == Output::Json),
+                "--csv and --output json ask for different formats: give only one"
+            );
             let client = context.client()?;
             let bill = client.bill(since.as_deref(), before.as_deref(), tenant.as_deref());
             let bill = bill.await?;

@@ -66,16 +66,26 @@ pub(crate) async fn run(context: &Context, verb: Receipts) -> anyhow::Result<Exi
             keep,
         } => return consistency(context, &checkpoint, &key, keep.as_deref()).await,
         Receipts::Inclusion { file, key } => return inclusion(context, &file, &key).await,
-        Receipts::Checkpoint => text(&context.client()?.log_checkpoint().await?)?,
-        Receipts::Key => text(&context.client()?.log_key().await?)?,
+        Receipts::Checkpoint => show_checkpoint(context).await?,
+        Receipts::Key => show_key(context).await?,
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn text(bytes: &[u8]) -> anyhow::Result<()> {
-    let text = std::str::from_utf8(bytes).context("the node's answer is not text")?;
-    print::line(text.trim_end_matches('\n'));
-    Ok(())
+async fn show_checkpoint(context: &Context) -> anyhow::Result<()> {
+    let bytes = context.client()?.log_checkpoint().await?;
+    let checkpoint = std::str::from_utf8(&bytes).context("the node's checkpoint is not text")?;
+    // The last line feed belongs to the format, so the document keeps it.
+    print::result(context.output, &json!({"checkpoint": checkpoint}), |_| {
+        print::line(checkpoint.trim_end_matches('\n'));
+    })
+}
+
+async fn show_key(context: &Context) -> anyhow::Result<()> {
+    let bytes = context.client()?.log_key().await?;
+    let key = std::str::from_utf8(&bytes).context("the node's key is not text")?;
+    let key = key.trim_end();
+    print::result(context.output, &json!({"key": key}), |_| print::line(key))
 }
 
 /// The keys whose word counts.
@@ -95,8 +105,7 @@ async fn show(context: &Context, id: &str, out: Option<&Path>) -> anyhow::Result
     // Parsed now, so that the user learns of an invalid checkpoint before storing it.
     Receipt::from_json(&text).context("the node's answer is not a receipt")?;
     let Some(file) = out else {
-        print::line(text);
-        return Ok(());
+        return print::result(context.output, &receipt, |_| print::line(text));
     };
     write(file, text.as_bytes())?;
     print::result(context.output, &json!({ "receipt": file }), |_| {

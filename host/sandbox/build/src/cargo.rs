@@ -47,9 +47,10 @@ fn is_scrubbed(name: &OsString) -> bool {
     starts(&SCRUBBED) && !starts(&KEPT)
 }
 
-/// Runs a program and shows its output to the user.
+/// Runs a program and shows its output on standard error, because standard output is for the caller's result.
 pub(crate) fn shown(command: &mut Command, program: &'static str) -> Result<(), Error> {
     let status = command
+        .stdout(std::io::stderr())
         .status()
         .map_err(|source| Error::Start { program, source })?;
     ended(command, status)

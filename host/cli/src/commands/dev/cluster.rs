@@ -21,7 +21,6 @@ use tokio::time::timeout;
 
 use crate::arguments::{Dev, Settings};
 use crate::context::Context;
-use crate::output::Output;
 use crate::{cache, print};
 
 /// How long a process may take to be ready: parameters and keys may have to be made, and the first
@@ -282,9 +281,11 @@ fn tell(
         "admin": laid.admin,
         "processes": described.collect::<Vec<Value>>(),
     });
-    if context.output == Output::Json {
-        return print::announcement(context.output, &ready, |_| {});
-    }
+    print::announcement(context.output, &ready, |_| greet(folder, laid, parts))
+}
+
+fn greet(folder: &Path, laid: &ClusterFiles, parts: &[Part]) {
+    let internal = |index: usize| laid.internal.get(index);
     for (index, part) in parts.iter().enumerate() {
         let pid = part.process.id().unwrap_or_default();
         let (url, internal) = (part.url.as_deref().unwrap_or("-"), internal(index));
@@ -309,7 +310,6 @@ fn tell(
     print::announce("  kill one:  kill -9 PID; the others continue without it");
     print::announce(format_args!("  logs:      {}/*/log", folder.display()));
     print::announce("  stop:      Ctrl-C; the same command continues this cluster");
-    Ok(())
 }
 
 // === impl Part ===
