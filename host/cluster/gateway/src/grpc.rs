@@ -1,4 +1,4 @@
-//! gRPC on the gateway's own port: the same table of routes, guard, edge, limits and handlers as REST.
+//! gRPC on the gateway's own port: the same table of operations, guard, edge, limits and handlers as REST.
 //!
 //! ```text
 //! edge (id, slot, panics) ▸ guard (caller) ▸ call (content type, grpc-timeout, size, fields)

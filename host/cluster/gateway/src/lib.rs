@@ -1,7 +1,7 @@
 //! The REST and gRPC server: it turns requests into verbs, and their results into responses.
 //!
 //! Start with [`Platform`], which performs the verbs of `host/cluster/verbs`, and [`serve`], the accept loop.
-//! A request passes `edge` (id, slot, panics, log line), `routes` (the table), `access` (roles), `extract` and
+//! A request passes `edge` (id, slot, panics, log line), `routes` (the router), `access` (roles), `extract` and
 //! `body` (text to types, within limits), the platform, and `answer` (results to responses). `grpc` turns a message
 //! into the same request, and the answer into a message.
 
@@ -43,5 +43,5 @@ pub use limiter::{Limiter, MemoryLimiter, Rates};
 pub use midnight::{Fallback, FallbackBody, FallbackServer, Midnight, MidnightNode};
 pub use openapi::document as openapi;
 pub use platform::Platform;
-pub use routes::table;
+pub use routes::{grpc_methods, table};
 pub use serve::serve;

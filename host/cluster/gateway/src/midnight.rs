@@ -1,6 +1,6 @@
 //! The routes of Midnight's proof server: below `/midnight` with API keys, or on a listener of one tenant without.
 //!
-//! Midnight defines their paths, bodies and statuses, so they are not in the table of routes or the OpenAPI document.
+//! Midnight defines their paths, bodies and statuses, so they are not in the table of operations or the OpenAPI document.
 
 mod circuit;
 mod copy;

@@ -2,9 +2,8 @@
 //! `aureole-api` and the table of error codes.
 //!
 //! ```text
-//! routes ──┐ (one operation each: a test walks both)
 //! operations ▸ write ▸ /openapi.json ▸ /docs
-//! types (schemars) ─┘        └ host/api/openapi.json, which a test keeps equal
+//! types (schemars) ┘         └ host/api/openapi.json, which a test keeps equal
 //! ```
 
 mod page;

@@ -70,7 +70,10 @@ pub(crate) fn method(
     handler: MethodRouter<Shared>,
 ) -> MethodRouter<Shared> {
     let Some(descriptor) = convert::method(name) else {
-        tracing::error!(name, "a method in the table of routes is missing in proto/");
+        tracing::error!(
+            name,
+            "a method in the table of operations is missing in proto/"
+        );
         return MethodRouter::new();
     };
     let names = path.split('/').filter_map(|segment| {

@@ -1,4 +1,6 @@
-//! The descriptions of the operations.
+//! The table of operations, with one file for each family. A row has an operation's method, path,
+//! roles, handler, gRPC method and description. The router and the OpenAPI document are made from
+//! these rows.
 
 mod circuits;
 mod node;
@@ -9,17 +11,17 @@ mod proofs;
 mod receipts;
 mod refusals;
 mod rollout;
+mod route;
 mod tasks;
 mod tenants;
 mod webhooks;
 
-pub(crate) use operation::{Body, Operation, Parameter, Reply, Shape};
+pub(crate) use operation::{Body, Operation, Parameter, Reply, Rpc, Shape};
+use route::Route;
 
-use crate::routes;
-
-/// Every operation, in document order, with the roles from the route table.
+/// Every operation of the REST API.
 pub(crate) fn all() -> Vec<Operation> {
-    let mut operations = [
+    [
         plugins::operations(),
         circuits::operations(),
         rollout::operations(),
@@ -30,13 +32,5 @@ pub(crate) fn all() -> Vec<Operation> {
         tenants::operations(),
         node::operations(),
     ]
-    .concat();
-    for (method, path, access) in routes::table() {
-        let is_row =
-            |operation: &&mut Operation| operation.method == method && operation.path == path;
-        if let Some(operation) = operations.iter_mut().find(is_row) {
-            operation.access = access;
-        }
-    }
-    operations
+    .concat()
 }

@@ -1,8 +1,6 @@
-//! The routes for rolling out a plugin: its settings, its circuits, and the checks before a change.
+//! The routes for rolling out a plugin: its settings, and the checks before a change.
 
-use aureole_verbs::{
-    ConfigurePlugin, GetPluginSettings, KeepCircuit, ListCeremonies, PreflightPlugin,
-};
+use aureole_verbs::{ConfigurePlugin, PreflightPlugin};
 use axum::{
     Json,
     extract::{Request, State},
@@ -10,11 +8,8 @@ use axum::{
     response::IntoResponse as _,
 };
 
-use super::plain::{all, one};
-use super::{Row, get, post, put};
 use crate::{
     Caller,
-    access::of,
     answer::Answer,
     body::read_json,
     extract::{NoParameters, Segment, StrictQuery},
@@ -22,39 +17,7 @@ use crate::{
     shared::Shared,
 };
 
-pub(super) fn rows() -> Vec<Row> {
-    let settings = "/api/v1/plugins/{plugin}/settings";
-    vec![
-        get(
-            settings,
-            of::<GetPluginSettings>(),
-            one(|path| path.plugin().map(|plugin| GetPluginSettings { plugin })),
-        )
-        .rpc("/aureole.v1.Plugins/GetPluginSettings"),
-        put(settings, of::<ConfigurePlugin>(), configure)
-            .rpc("/aureole.v1.Plugins/ConfigurePlugin"),
-        post(
-            "/api/v1/plugins/{plugin}/preflight",
-            of::<PreflightPlugin>(),
-            preflight,
-        )
-        .rpc("/aureole.v1.Plugins/PreflightPlugin"),
-        post(
-            "/api/v1/circuits/{circuit}/keep",
-            of::<KeepCircuit>(),
-            one(|path| path.circuit().map(|circuit| KeepCircuit { circuit })),
-        )
-        .rpc("/aureole.v1.Circuits/KeepCircuit"),
-        get(
-            "/api/v1/ceremonies",
-            of::<ListCeremonies>(),
-            all(ListCeremonies),
-        )
-        .rpc("/aureole.v1.Circuits/ListCeremonies"),
-    ]
-}
-
-async fn configure(
+pub(super) async fn configure(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
@@ -68,7 +31,7 @@ async fn configure(
     Ok(Json(shared.perform(&caller, verb).await?).into_response())
 }
 
-async fn preflight(
+pub(super) async fn preflight(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,

@@ -1,14 +1,11 @@
 //! gRPC accepts and returns the same fields as REST.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use aureole_gateway::openapi;
+use aureole_gateway::{grpc_methods, openapi};
 use serde_json::Value;
 
-use crate::{
-    descriptors::{api, enums},
-    verbs::METHODS,
-};
+use crate::descriptors::{api, enums};
 
 /// The documents of REST whose messages have another name.
 const MESSAGES: [(&str, &str); 48] = [
@@ -127,17 +124,15 @@ fn every_parameter_of_a_query_is_a_field_of_the_request() {
     let (messages, methods) = api();
     let document = openapi();
     let paths = document["paths"].as_object().unwrap();
+    let rpcs: BTreeMap<&str, &str> = grpc_methods().collect();
     let mut seen = 0;
     for operation in paths
         .values()
         .flat_map(|each| each.as_object().unwrap().values())
     {
         let id = operation["operationId"].as_str().unwrap();
-        let same = METHODS.iter().find(|(known, _)| *known == id);
-        let Some(method) = methods
-            .iter()
-            .find(|method| same.is_some_and(|(_, path)| *path == method.path))
-        else {
+        let path = rpcs.get(id).and_then(|rpc| rpc.strip_prefix('/'));
+        let Some(method) = methods.iter().find(|method| path == Some(&*method.path)) else {
             continue;
         };
         let own = &messages[&method.takes];
@@ -211,15 +206,16 @@ fn every_field_of_grpc_is_in_its_document_of_rest_or_has_a_reason() {
         );
     }
     let paths = document["paths"].as_object().unwrap();
+    let rpcs: BTreeMap<&str, &str> = grpc_methods().collect();
     for operation in paths
         .values()
         .flat_map(|path| path.as_object().unwrap().values())
     {
         let id = operation["operationId"].as_str().unwrap();
-        let Some((_, path)) = METHODS.iter().find(|(known, _)| *known == id) else {
+        let Some(path) = rpcs.get(id).and_then(|rpc| rpc.strip_prefix('/')) else {
             continue;
         };
-        for method in methods.iter().filter(|method| method.path == *path) {
+        for method in methods.iter().filter(|method| method.path == path) {
             let parameters = operation["parameters"].as_array().into_iter().flatten();
             let names = parameters.map(|parameter| parameter["name"].as_str().unwrap());
             let names = names.map(|name| name.to_lowercase().replace('-', "_"));

@@ -1,14 +1,14 @@
 //! Every REST operation has a gRPC method with the same roles. Those for webhooks, tenants, keys
 //! and workers are called through a generated client.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use aureole_api::public::v1::{
     self, cluster_client::ClusterClient, errors_client::ErrorsClient,
     plugins_client::PluginsClient, tenants_client::TenantsClient, webhooks_client::WebhooksClient,
 };
 use aureole_client::{codes, rest};
-use aureole_gateway::{Access, openapi, table};
+use aureole_gateway::{Access, grpc_methods, openapi, table};
 use aureole_ledger::Role;
 use aureole_verbs::{CreateApiKey, ListActs, PutTenant};
 use axum::http::Method;
@@ -21,110 +21,8 @@ use crate::{
     wire::{PATIENCE, Server, server},
 };
 
-/// The operations of REST by their ids, and the method that does the same.
-pub(crate) const METHODS: &[(&str, &str)] = &[
-    ("listPlugins", "aureole.v1.Plugins/ListPlugins"),
-    ("listVersions", "aureole.v1.Plugins/ListVersions"),
-    ("putPlugin", "aureole.v1.Plugins/PutPlugin"),
-    ("showPlugin", "aureole.v1.Plugins/GetPlugin"),
-    ("showPluginVersion", "aureole.v1.Plugins/GetPlugin"),
-    ("retirePlugin", "aureole.v1.Plugins/RetirePlugin"),
-    ("retirePluginVersion", "aureole.v1.Plugins/RetirePlugin"),
-    ("sharePlugin", "aureole.v1.Plugins/SharePlugin"),
-    ("showPluginSettings", "aureole.v1.Plugins/GetPluginSettings"),
-    ("configurePlugin", "aureole.v1.Plugins/ConfigurePlugin"),
-    ("preflightPlugin", "aureole.v1.Plugins/PreflightPlugin"),
-    ("keepCircuit", "aureole.v1.Circuits/KeepCircuit"),
-    ("listCeremonies", "aureole.v1.Circuits/ListCeremonies"),
-    ("putCircuit", "aureole.v1.Circuits/PutCircuit"),
-    (
-        "createTogetherCircuit",
-        "aureole.v1.Circuits/PutTogetherCircuit",
-    ),
-    ("showCircuit", "aureole.v1.Circuits/GetCircuit"),
-    ("downloadCircuit", "aureole.v1.Circuits/DownloadCircuit"),
-    ("downloadComponent", "aureole.v1.Plugins/DownloadComponent"),
-    ("downloadSetup", "aureole.v1.Circuits/DownloadSetup"),
-    ("drawCircuit", "aureole.v1.Circuits/DrawCircuit"),
-    ("getContract", "aureole.v1.Circuits/GetContract"),
-    ("checkInput", "aureole.v1.Circuits/CheckInput"),
-    ("submitTask", "aureole.v1.Tasks/SubmitTask"),
-    ("prove", "aureole.v1.Tasks/SubmitTask"),
-    ("submitTasks", "aureole.v1.Tasks/SubmitTasks"),
-    ("submitTogether", "aureole.v1.Tasks/SubmitTogether"),
-    ("showTask", "aureole.v1.Tasks/GetTask"),
-    ("listTasks", "aureole.v1.Tasks/ListTasks"),
-    ("cancelTask", "aureole.v1.Tasks/CancelTask"),
-    ("eraseTask", "aureole.v1.Tasks/EraseTask"),
-    ("explainTask", "aureole.v1.Tasks/ExplainTask"),
-    ("downloadProof", "aureole.v1.Tasks/GetProof"),
-    ("downloadBundle", "aureole.v1.Tasks/GetProofFile"),
-    ("watchTask", "aureole.v1.Tasks/WatchTask"),
-    ("verifyProof", "aureole.v1.Proofs/VerifyProof"),
-    ("verifyProofs", "aureole.v1.Proofs/VerifyProofs"),
-    ("verifyProofFile", "aureole.v1.Proofs/VerifyFile"),
-    ("downloadReceipt", "aureole.v1.Receipts/GetReceipt"),
-    ("checkpoint", "aureole.v1.Receipts/GetCheckpoint"),
-    ("logKey", "aureole.v1.Receipts/GetLogKey"),
-    ("tile", "aureole.v1.Receipts/GetTile"),
-    ("inclusion", "aureole.v1.Receipts/ProveInclusion"),
-    ("consistency", "aureole.v1.Receipts/ProveConsistency"),
-    ("listVerifyingKeys", "aureole.v1.Keys/ListVerifyingKeys"),
-    ("showVerifyingKey", "aureole.v1.Keys/GetVerifyingKey"),
-    ("publishVerifyingKey", "aureole.v1.Keys/PublishVerifyingKey"),
-    ("showCircuitKey", "aureole.v1.Keys/GetCircuitKey"),
-    ("revokeVerifyingKey", "aureole.v1.Keys/RevokeVerifyingKey"),
-    ("createWebhook", "aureole.v1.Webhooks/CreateWebhook"),
-    ("listWebhooks", "aureole.v1.Webhooks/ListWebhooks"),
-    ("showWebhook", "aureole.v1.Webhooks/GetWebhook"),
-    ("deleteWebhook", "aureole.v1.Webhooks/DeleteWebhook"),
-    ("testWebhook", "aureole.v1.Webhooks/TestWebhook"),
-    (
-        "rotateWebhookSecret",
-        "aureole.v1.Webhooks/RotateWebhookSecret",
-    ),
-    ("listDeliveries", "aureole.v1.Webhooks/ListDeliveries"),
-    ("replayDelivery", "aureole.v1.Webhooks/ReplayDelivery"),
-    ("me", "aureole.v1.Tenants/GetMe"),
-    ("listTenants", "aureole.v1.Tenants/ListTenants"),
-    ("showTenant", "aureole.v1.Tenants/GetTenant"),
-    ("putTenant", "aureole.v1.Tenants/PutTenant"),
-    ("showUsage", "aureole.v1.Tenants/GetUsage"),
-    ("showBill", "aureole.v1.Tenants/GetBill"),
-    ("listKeys", "aureole.v1.Tenants/ListApiKeys"),
-    ("createKey", "aureole.v1.Tenants/CreateApiKey"),
-    ("showKey", "aureole.v1.Tenants/GetApiKey"),
-    ("revokeKey", "aureole.v1.Tenants/RevokeApiKey"),
-    ("audit", "aureole.v1.Tenants/ListActs"),
-    ("overview", "aureole.v1.Cluster/GetOverview"),
-    ("listWorkers", "aureole.v1.Cluster/ListWorkers"),
-    ("trustWorker", "aureole.v1.Cluster/TrustWorker"),
-    ("listErrors", "aureole.v1.Errors/ListErrors"),
-    ("showError", "aureole.v1.Errors/ListErrors"),
-    ("ready", "grpc.health.v1.Health/Check"),
-    (
-        "openapi",
-        "grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
-    ),
-];
-
-/// The operations without a method, and why.
-const APART: [(&str, &str); 11] = [
-    ("live", "a process that takes a call lives"),
-    ("root", "leads a browser to the console"),
-    ("console", "a page for a browser"),
-    ("consoleFile", "a part of that page"),
-    ("provePage", "a page for browsers"),
-    ("proveFile", "the prover for browsers"),
-    ("verifyPage", "a page for a browser"),
-    ("verifyFile", "the verifier for a browser"),
-    ("docs", "a page for a browser"),
-    ("docsScript", "a part of that page"),
-    ("docsStyle", "a part of that page"),
-];
-
 #[test]
-fn every_operation_of_rest_has_a_method_for_the_same_roles_or_a_reason_to_have_none() {
+fn every_operation_of_the_api_has_a_grpc_method_for_the_same_roles() {
     let rows: Vec<(Method, String, Access)> = table()
         .map(|(method, path, access)| (method, path.replace("{*", "{"), access))
         .collect();
@@ -133,26 +31,22 @@ fn every_operation_of_rest_has_a_method_for_the_same_roles_or_a_reason_to_have_n
         row.unwrap_or_else(|| panic!("{method} {path} has no row"))
             .2
     };
+    let rpcs: BTreeMap<&str, &str> = grpc_methods().collect();
     let document = openapi();
-    let mut operations = BTreeSet::new();
     for (path, methods) in document["paths"].as_object().unwrap() {
         for (method, operation) in methods.as_object().unwrap() {
             let id = operation["operationId"].as_str().unwrap();
-            operations.insert(id);
-            let Some((_, same)) = METHODS.iter().find(|(known, _)| *known == id) else {
-                let apart = APART.iter().any(|(known, _)| *known == id);
-                assert!(apart, "{id} has no method in gRPC, and no reason");
+            let Some(rpc) = rpcs.get(id) else {
+                // Pages for browsers and the probe of liveness need none.
+                assert!(!path.starts_with("/api/"), "{id} has no method in gRPC");
                 continue;
             };
             let method: Method = method.to_uppercase().parse().unwrap();
             let over_rest = access(&method, path);
-            let over_grpc = access(&Method::POST, &format!("/{same}"));
-            assert_eq!(over_rest, over_grpc, "{id} and {same}");
+            let over_grpc = access(&Method::POST, rpc);
+            assert_eq!(over_rest, over_grpc, "{id} and {rpc}");
         }
     }
-    let named = METHODS.iter().chain(&APART).map(|(id, _)| *id);
-    assert_eq!(named.clone().count(), operations.len(), "one stands twice");
-    assert_eq!(named.collect::<BTreeSet<_>>(), operations);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! OpenAPI operations for circuits.
+//! The operations for circuits.
 
 use aureole_api::{
     codes::{circuit, node, plugin, request},
@@ -7,15 +7,20 @@ use aureole_api::{
         TogetherCircuitRequest,
     },
 };
-use axum::http::Method;
+use aureole_verbs::{
+    CheckInput, DownloadCircuit, DownloadSetup, DrawCircuit, GetCircuit, GetContract, PutCircuit,
+    PutTogetherCircuit,
+};
 use serde_json::json;
 
 use super::{
+    Route,
     operation::{Header, Operation, Shape},
     parameters,
     refusals::{OF_COMPONENTS, families, node_errors, storage_errors},
     tasks::input,
 };
+use crate::{access::of, routes};
 
 const TAG: &str = "circuits";
 
@@ -33,7 +38,9 @@ pub(super) fn operations() -> Vec<Operation> {
 }
 
 fn put() -> Operation {
-    Operation::new(TAG, "putCircuit", Method::POST, "/api/v1/circuits")
+    Route::post(TAG, "putCircuit", "/api/v1/circuits")
+        .handled_by(of::<PutCircuit>(), routes::circuits::put)
+        .rpc("/aureole.v1.Circuits/PutCircuit")
         .says(
             "Registers a circuit",
             "A circuit is a plugin with parameters. A worker builds it and makes its keys. Its \
@@ -69,17 +76,18 @@ fn put() -> Operation {
 }
 
 fn together() -> Operation {
-    Operation::new(
+    Route::post(
         TAG,
         "createTogetherCircuit",
-        Method::POST,
         "/api/v1/circuits/{circuit}/together",
     )
+    .handled_by(of::<PutTogetherCircuit>(), routes::circuits::put_together)
+    .rpc("/aureole.v1.Circuits/PutTogetherCircuit")
     .says(
         "Registers a circuit for several inputs",
-        "Each proof of the new circuit covers this many inputs of the given one. It has the \
-             same key, and its own id, proof size, estimate and contract. `submitTogether` \
-             registers it too.",
+        "Each proof of the new circuit covers this many inputs of the given one. It has the same \
+         key, and its own id, proof size, estimate and contract. `submitTogether` registers it \
+         too.",
     )
     .with(parameters::circuit())
     .with(parameters::wait("30 s"))
@@ -104,68 +112,61 @@ fn together() -> Operation {
 }
 
 fn show() -> Operation {
-    Operation::new(
-        TAG,
-        "showCircuit",
-        Method::GET,
-        "/api/v1/circuits/{circuit}",
-    )
-    .says(
-        "Shows a circuit",
-        "Shape, digests and lints are included once the circuit is ready. Use `wait` to wait for \
-         that.",
-    )
-    .with(parameters::circuit())
-    .with(parameters::wait("no wait"))
-    .with(parameters::if_none_match())
-    .answers::<Circuit>(200, &[Header::Etag], "The circuit.")
-    .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
-    .refuses([circuit::UNKNOWN])
-    .refuses(node_errors())
+    Route::get(TAG, "showCircuit", "/api/v1/circuits/{circuit}")
+        .handled_by(of::<GetCircuit>(), routes::circuits::show)
+        .rpc("/aureole.v1.Circuits/GetCircuit")
+        .says(
+            "Shows a circuit",
+            "Shape, digests and lints are included once the circuit is ready. Use `wait` to wait \
+             for that.",
+        )
+        .with(parameters::circuit())
+        .with(parameters::wait("no wait"))
+        .with(parameters::if_none_match())
+        .answers::<Circuit>(200, &[Header::Etag], "The circuit.")
+        .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
+        .refuses([circuit::UNKNOWN])
+        .refuses(node_errors())
 }
 
 fn ir() -> Operation {
-    Operation::new(
-        TAG,
-        "downloadCircuit",
-        Method::GET,
-        "/api/v1/circuits/{circuit}/ir",
-    )
-    .says(
-        "Downloads a circuit",
-        "Returns the circuit's canonical bytes. With them, a proof and its public inputs can be \
-         verified offline.",
-    )
-    .with(parameters::circuit())
-    .downloads("The canonical bytes.")
-    .refuses([circuit::UNKNOWN, circuit::NOT_READY, circuit::REJECTED])
-    .refuses(families(OF_COMPONENTS))
-    .refuses(node_errors())
+    Route::get(TAG, "downloadCircuit", "/api/v1/circuits/{circuit}/ir")
+        .handled_by(of::<DownloadCircuit>(), routes::circuits::ir)
+        .rpc("/aureole.v1.Circuits/DownloadCircuit")
+        .says(
+            "Downloads a circuit",
+            "Returns the circuit's canonical bytes. With them, a proof and its public inputs can \
+             be verified offline.",
+        )
+        .with(parameters::circuit())
+        .downloads("The canonical bytes.")
+        .refuses([circuit::UNKNOWN, circuit::NOT_READY, circuit::REJECTED])
+        .refuses(families(OF_COMPONENTS))
+        .refuses(node_errors())
 }
 
 fn setup() -> Operation {
-    Operation::new(
-        TAG,
-        "downloadSetup",
-        Method::GET,
-        "/api/v1/circuits/{circuit}/setup",
-    )
-    .says(
-        "Downloads a circuit's public parameters",
-        "With them and the plugin's component, a browser makes the circuit's proofs itself. A node \
-         serves them up to k = 18, over Pasta and over BN254.",
-    )
-    .with(parameters::circuit())
-    .downloads("The parameters in halo2's own form. The ETag is their SHA-256.")
-    .refuses([circuit::UNKNOWN, circuit::NOT_READY, circuit::NO_SETUP])
-    .refuses(families(OF_COMPONENTS))
-    .refuses(node_errors())
-    .refuses(storage_errors())
+    Route::get(TAG, "downloadSetup", "/api/v1/circuits/{circuit}/setup")
+        .handled_by(of::<DownloadSetup>(), routes::downloads::setup)
+        .rpc("/aureole.v1.Circuits/DownloadSetup")
+        .says(
+            "Downloads a circuit's public parameters",
+            "With them and the plugin's component, a browser makes the circuit's proofs itself. A \
+             node serves them up to k = 18, over Pasta and over BN254.",
+        )
+        .with(parameters::circuit())
+        .downloads("The parameters in halo2's own form. The ETag is their SHA-256.")
+        .refuses([circuit::UNKNOWN, circuit::NOT_READY, circuit::NO_SETUP])
+        .refuses(families(OF_COMPONENTS))
+        .refuses(node_errors())
+        .refuses(storage_errors())
 }
 
 fn drawing() -> Operation {
     let path = "/api/v1/circuits/{circuit}/drawing";
-    Operation::new(TAG, "drawCircuit", Method::GET, path)
+    Route::get(TAG, "drawCircuit", path)
+        .performs_on(|path| path.circuit().map(|circuit| DrawCircuit { circuit }))
+        .rpc("/aureole.v1.Circuits/DrawCircuit")
         .says(
             "Draws a circuit",
             "A picture of its layout, and its first 200 constraints and lookups as formulas. A \
@@ -180,52 +181,46 @@ fn drawing() -> Operation {
 }
 
 fn contract() -> Operation {
-    Operation::new(
-        TAG,
-        "getContract",
-        Method::GET,
-        "/api/v1/circuits/{circuit}/contract",
-    )
-    .says(
-        "Returns a circuit's verifier contract",
-        "The contract verifies the circuit's proofs on Ethereum and compatible chains. Only \
-         circuits over BN254 have one.",
-    )
-    .with(parameters::circuit())
-    .answers::<Contract>(200, &[], "The contract and its cost on the chain.")
-    .refuses([
-        circuit::UNKNOWN,
-        circuit::NOT_READY,
-        circuit::REJECTED,
-        circuit::NO_CONTRACT,
-    ])
-    .refuses(families(OF_COMPONENTS))
-    .refuses(node_errors())
+    Route::get(TAG, "getContract", "/api/v1/circuits/{circuit}/contract")
+        .performs_on(|path| path.circuit().map(|circuit| GetContract { circuit }))
+        .rpc("/aureole.v1.Circuits/GetContract")
+        .says(
+            "Returns a circuit's verifier contract",
+            "The contract verifies the circuit's proofs on Ethereum and compatible chains. Only \
+             circuits over BN254 have one.",
+        )
+        .with(parameters::circuit())
+        .answers::<Contract>(200, &[], "The contract and its cost on the chain.")
+        .refuses([
+            circuit::UNKNOWN,
+            circuit::NOT_READY,
+            circuit::REJECTED,
+            circuit::NO_CONTRACT,
+        ])
+        .refuses(families(OF_COMPONENTS))
+        .refuses(node_errors())
 }
 
 fn check() -> Operation {
-    Operation::new(
-        TAG,
-        "checkInput",
-        Method::POST,
-        "/api/v1/circuits/{circuit}/check",
-    )
-    .says(
-        "Checks an input",
-        "Checks whether the input satisfies the circuit, and returns its public inputs if it does. \
-         No task is created, and neither the input nor the cell values are stored.",
-    )
-    .with(parameters::circuit())
-    .takes::<CheckRequest>("The input, and whether the report includes cell values.")
-    .example("merkle", json!({"input": input()}))
-    .answers::<CheckReport>(200, &[], "The result, with the failed constraints.")
-    .refuses([
-        circuit::UNKNOWN,
-        circuit::NOT_READY,
-        circuit::REJECTED,
-        plugin::RETIRED,
-    ])
-    .refuses([request::BODY])
-    .refuses(families(&["input", "witness", "task", "node"]))
-    .refuses(families(OF_COMPONENTS))
+    Route::post(TAG, "checkInput", "/api/v1/circuits/{circuit}/check")
+        .handled_by(of::<CheckInput>(), routes::circuits::check)
+        .rpc("/aureole.v1.Circuits/CheckInput")
+        .says(
+            "Checks an input",
+            "Checks whether the input satisfies the circuit, and returns its public inputs if it \
+             does. No task is created, and neither the input nor the cell values are stored.",
+        )
+        .with(parameters::circuit())
+        .takes::<CheckRequest>("The input, and whether the report includes cell values.")
+        .example("merkle", json!({"input": input()}))
+        .answers::<CheckReport>(200, &[], "The result, with the failed constraints.")
+        .refuses([
+            circuit::UNKNOWN,
+            circuit::NOT_READY,
+            circuit::REJECTED,
+            plugin::RETIRED,
+        ])
+        .refuses([request::BODY])
+        .refuses(families(&["input", "witness", "task", "node"]))
+        .refuses(families(OF_COMPONENTS))
 }

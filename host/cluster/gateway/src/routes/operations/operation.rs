@@ -1,11 +1,12 @@
-//! The description of one API operation, and its builder.
+//! One row of the table of operations, and its builder.
 
 use aureole_api::codes::Code;
-use axum::http::Method;
+use axum::{http::Method, routing::MethodRouter};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::Value;
 
-use crate::Access;
+use super::Route;
+use crate::{Access, shared::Shared};
 
 /// An operation of the API.
 #[derive(Clone, Debug)]
@@ -14,10 +15,12 @@ pub(crate) struct Operation {
     pub(crate) id: &'static str,
     /// `GET` includes `HEAD`.
     pub(crate) method: Method,
-    /// The required roles, from the route table.
+    /// The required roles.
     pub(crate) access: Access,
     /// The path with its parameters in braces, as the router has it.
     pub(crate) path: &'static str,
+    pub(crate) handler: MethodRouter<Shared>,
+    pub(crate) rpc: Option<Rpc>,
     /// The group it is shown under.
     pub(crate) tag: &'static str,
     /// A one-line summary.
@@ -29,6 +32,15 @@ pub(crate) struct Operation {
     pub(crate) answers: Vec<Reply>,
     pub(crate) refusals: Vec<Code>,
     pub(crate) links: Vec<Link>,
+}
+
+/// The path of the gRPC method that does the same as an operation.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Rpc {
+    /// The operation's handler answers it.
+    Own(&'static str),
+    /// Another handler answers it.
+    Other(&'static str),
 }
 
 /// A path, query or header parameter.
@@ -97,19 +109,15 @@ pub(crate) struct Link {
 // === impl Operation ===
 
 impl Operation {
-    /// Creates an operation from its name, method and path.
-    pub(super) fn new(
-        tag: &'static str,
-        id: &'static str,
-        method: Method,
-        path: &'static str,
-    ) -> Self {
+    pub(super) fn new(route: Route, access: Access, handler: MethodRouter<Shared>) -> Self {
         Self {
-            id,
-            method,
-            access: Access::Open,
-            path,
-            tag,
+            id: route.id,
+            method: route.method,
+            access,
+            path: route.path,
+            handler,
+            rpc: None,
+            tag: route.tag,
             summary: "",
             description: "",
             parameters: Vec::new(),
@@ -118,6 +126,23 @@ impl Operation {
             refusals: Vec::new(),
             links: Vec::new(),
         }
+    }
+
+    /// Also serves a gRPC method with this operation's handler.
+    pub(super) fn rpc(mut self, path: &'static str) -> Self {
+        self.rpc = Some(Rpc::Own(path));
+        self
+    }
+
+    /// Names the gRPC method that does the same with another handler.
+    pub(super) fn shares_rpc(mut self, path: &'static str) -> Self {
+        self.rpc = Some(Rpc::Other(path));
+        self
+    }
+
+    /// Adds a description that several operations have in common.
+    pub(super) fn like(self, describe: fn(Self) -> Self) -> Self {
+        describe(self)
     }
 
     pub(super) fn says(mut self, summary: &'static str, description: &'static str) -> Self {

@@ -1,16 +1,20 @@
-//! OpenAPI operations for plugins.
+//! The operations for plugins.
 
 use aureole_api::{
     codes::{node, plugin, request},
     rest::{Plugin, PluginList},
 };
-use axum::http::Method;
+use aureole_verbs::{
+    DownloadComponent, GetPlugin, ListPlugins, ListVersions, PutPlugin, RetirePlugin,
+};
 
 use super::{
+    Route,
     operation::{Body, Header, Operation, Shape},
     parameters,
     refusals::{OF_COMPONENTS, families, node_errors, storage_errors},
 };
+use crate::{access::of, routes};
 
 const TAG: &str = "plugins";
 
@@ -19,40 +23,62 @@ pub(super) fn operations() -> Vec<Operation> {
     let [name_too, version_too] = parameters::name_and_version();
     vec![
         put(),
-        Operation::new(TAG, "listPlugins", Method::GET, "/api/v1/plugins")
+        Route::get(TAG, "listPlugins", "/api/v1/plugins")
+            .performs(ListPlugins)
+            .rpc("/aureole.v1.Plugins/ListPlugins")
             .says(
                 "Lists plugins",
                 "Sorted by name and version, without their schemas.",
             )
             .answers::<PluginList>(200, &[], "All plugins.")
             .refuses(node_errors()),
-        Operation::new(
+        Route::get(TAG, "listVersions", "/api/v1/plugins/{plugin}/versions")
+            .performs_on(|path| path.plugin().map(|plugin| ListVersions { plugin }))
+            .rpc("/aureole.v1.Plugins/ListVersions")
+            .says("Lists a plugin's versions", "Newest first.")
+            .with(parameters::plugin())
+            .answers::<PluginList>(200, &[], "All versions, without their schemas.")
+            .refuses([plugin::UNKNOWN])
+            .refuses(node_errors()),
+        Route::get(TAG, "showPlugin", "/api/v1/plugins/{plugin}")
+            .handled_by(of::<GetPlugin>(), routes::plugins::show)
+            .rpc("/aureole.v1.Plugins/GetPlugin")
+            .like(show)
+            .with(parameters::plugin()),
+        Route::get(
             TAG,
-            "listVersions",
-            Method::GET,
-            "/api/v1/plugins/{plugin}/versions",
+            "showPluginVersion",
+            "/api/v1/plugins/{plugin}/{version}",
         )
-        .says("Lists a plugin's versions", "Newest first.")
-        .with(parameters::plugin())
-        .answers::<PluginList>(200, &[], "All versions, without their schemas.")
-        .refuses([plugin::UNKNOWN])
-        .refuses(node_errors()),
-        show("showPlugin", "/api/v1/plugins/{plugin}").with(parameters::plugin()),
-        show("showPluginVersion", "/api/v1/plugins/{plugin}/{version}")
-            .with(name)
-            .with(version),
+        .handled_by(of::<GetPlugin>(), routes::plugins::show_version)
+        .shares_rpc("/aureole.v1.Plugins/GetPlugin")
+        .like(show)
+        .with(name)
+        .with(version),
         component(),
-        retire("retirePlugin", "/api/v1/plugins/{plugin}")
+        Route::delete(TAG, "retirePlugin", "/api/v1/plugins/{plugin}")
+            .handled_by(of::<RetirePlugin>(), routes::plugins::retire)
+            .rpc("/aureole.v1.Plugins/RetirePlugin")
+            .like(retire)
             .with(parameters::plugin())
             .refuses([plugin::VERSION_REQUIRED]),
-        retire("retirePluginVersion", "/api/v1/plugins/{plugin}/{version}")
-            .with(name_too)
-            .with(version_too),
+        Route::delete(
+            TAG,
+            "retirePluginVersion",
+            "/api/v1/plugins/{plugin}/{version}",
+        )
+        .handled_by(of::<RetirePlugin>(), routes::plugins::retire_version)
+        .shares_rpc("/aureole.v1.Plugins/RetirePlugin")
+        .like(retire)
+        .with(name_too)
+        .with(version_too),
     ]
 }
 
 fn put() -> Operation {
-    Operation::new(TAG, "putPlugin", Method::POST, "/api/v1/plugins")
+    Route::post(TAG, "putPlugin", "/api/v1/plugins")
+        .handled_by(of::<PutPlugin>(), routes::plugins::put)
+        .rpc("/aureole.v1.Plugins/PutPlugin")
         .says(
             "Uploads a plugin",
             "The body is a WebAssembly component. The cluster stores it and a worker inspects \
@@ -84,8 +110,8 @@ fn put() -> Operation {
         .leads_to("retirePlugin", "plugin", "$response.body#/digest")
 }
 
-fn show(id: &'static str, path: &'static str) -> Operation {
-    Operation::new(TAG, id, Method::GET, path)
+fn show(operation: Operation) -> Operation {
+    operation
         .says(
             "Shows a plugin",
             "Includes its schemas, default parameters and warnings. Use `wait` to wait for the \
@@ -100,17 +126,33 @@ fn show(id: &'static str, path: &'static str) -> Operation {
 }
 
 fn component() -> Operation {
-    Operation::new(TAG, "downloadComponent", Method::GET, "/api/v1/plugins/{plugin}/component")
-        .says("Downloads a plugin's component", "Every tenant that may use a ready plugin can download it, for example to prove in a browser, unless it is shared for use only.")
-        .with(parameters::plugin())
-        .downloads("The component as it was uploaded. The ETag is its SHA-256.")
-        .refuses([plugin::UNKNOWN, plugin::NOT_READY, plugin::REJECTED, plugin::RETIRED, plugin::USE_ONLY])
-        .refuses(node_errors())
-        .refuses(storage_errors())
+    Route::get(
+        TAG,
+        "downloadComponent",
+        "/api/v1/plugins/{plugin}/component",
+    )
+    .handled_by(of::<DownloadComponent>(), routes::downloads::component)
+    .rpc("/aureole.v1.Plugins/DownloadComponent")
+    .says(
+        "Downloads a plugin's component",
+        "Every tenant that may use a ready plugin can download it, for example to prove in a \
+         browser, unless it is shared for use only.",
+    )
+    .with(parameters::plugin())
+    .downloads("The component as it was uploaded. The ETag is its SHA-256.")
+    .refuses([
+        plugin::UNKNOWN,
+        plugin::NOT_READY,
+        plugin::REJECTED,
+        plugin::RETIRED,
+        plugin::USE_ONLY,
+    ])
+    .refuses(node_errors())
+    .refuses(storage_errors())
 }
 
-fn retire(id: &'static str, path: &'static str) -> Operation {
-    Operation::new(TAG, id, Method::DELETE, path)
+fn retire(operation: Operation) -> Operation {
+    operation
         .says(
             "Retires a plugin",
             "The plugin gets no new circuits or tasks; its proofs stay available. Name one \

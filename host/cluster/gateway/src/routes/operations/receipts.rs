@@ -1,4 +1,4 @@
-//! OpenAPI operations for receipts, the log of proofs and verifying keys.
+//! The operations for receipts, the log of proofs and verifying keys.
 
 use aureole_api::{
     codes::{Code, log, node, quota, request, task, verifying_key},
@@ -7,19 +7,26 @@ use aureole_api::{
         VerifyingKeyRequest,
     },
 };
-use axum::http::Method;
+use aureole_verbs::{
+    GetCircuitKey, GetReceipt, GetVerifyingKey, ListVerifyingKeys, PublishVerifyingKey, ReadLog,
+    RevokeVerifyingKey,
+};
 use serde_json::json;
 
 use super::{
+    Route,
     operation::{Header, Operation, Shape},
     parameters,
     refusals::{OF_COMPONENTS, OF_TASKS, families, node_errors},
 };
+use crate::{access::of, routes};
 
 const TAG: &str = "receipts";
 
 /// The error codes of every read of the log.
 const OF_LOG: [Code; 2] = [log::EMPTY, log::UNAVAILABLE];
+
+const LOG_PART: &str = "The requested part of the log.";
 
 pub(super) fn operations() -> Vec<Operation> {
     let mut all = vec![receipt()];
@@ -32,7 +39,9 @@ pub(super) fn operations() -> Vec<Operation> {
 
 fn receipt() -> Operation {
     let path = "/api/v1/tasks/{task}/receipt";
-    Operation::new(TAG, "downloadReceipt", Method::GET, path)
+    Route::get(TAG, "downloadReceipt", path)
+        .handled_by(of::<GetReceipt>(), routes::log::receipt)
+        .rpc("/aureole.v1.Receipts/GetReceipt")
         .says(
             "Downloads a task's receipt",
             "An `aureole-receipt/1`: the leaf, its inclusion proof, the signed checkpoint, and the \
@@ -46,35 +55,40 @@ fn receipt() -> Operation {
         .refuses(node_errors())
 }
 
-/// A read of the log that has an ETag.
-fn read(id: &'static str, path: &'static str, media: &'static str, shape: Shape) -> Operation {
-    Operation::new(TAG, id, Method::GET, path)
+fn log_text(operation: Operation) -> Operation {
+    let media = "text/plain; charset=utf-8";
+    operation
         .with(parameters::if_none_match())
-        .replies(
-            200,
-            media,
-            shape,
-            &[Header::Etag],
-            "The requested part of the log.",
-        )
+        .replies(200, media, Shape::Text, &[Header::Etag], LOG_PART)
         .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
         .refuses(OF_LOG)
         .refuses(node_errors())
 }
 
 fn log_itself() -> [Operation; 3] {
-    let text = "text/plain; charset=utf-8";
-    let bytes = "application/octet-stream";
     [
-        read("checkpoint", "/api/v1/log/checkpoint", text, Shape::Text).says(
-            "Shows the newest checkpoint",
-            "A C2SP checkpoint: a signed note of the log's size and root.",
-        ),
-        read("logKey", "/api/v1/log/key", text, Shape::Text).says(
-            "Shows the key that verifies checkpoints",
-            "In the verifier key format of C2SP signed notes.",
-        ),
-        read("tile", "/api/v1/log/tile/{*tile}", bytes, Shape::Bytes)
+        Route::get(TAG, "checkpoint", "/api/v1/log/checkpoint")
+            .handled_by(of::<ReadLog>(), routes::log::checkpoint)
+            .rpc("/aureole.v1.Receipts/GetCheckpoint")
+            .like(log_text)
+            .says(
+                "Shows the newest checkpoint",
+                "A C2SP checkpoint: a signed note of the log's size and root.",
+            ),
+        Route::get(TAG, "logKey", "/api/v1/log/key")
+            .handled_by(of::<ReadLog>(), routes::log::key)
+            .rpc("/aureole.v1.Receipts/GetLogKey")
+            .like(log_text)
+            .says(
+                "Shows the key that verifies checkpoints",
+                "In the verifier key format of C2SP signed notes.",
+            ),
+        Route::get(TAG, "tile", "/api/v1/log/tile/{*tile}")
+            .handled_by(of::<ReadLog>(), routes::log::tile)
+            .rpc("/aureole.v1.Receipts/GetTile")
+            .downloads(LOG_PART)
+            .refuses(OF_LOG)
+            .refuses(node_errors())
             .says(
                 "Downloads a tile, or a bundle of entries",
                 "The path follows C2SP tlog-tiles. The content never changes.",
@@ -85,8 +99,8 @@ fn log_itself() -> [Operation; 3] {
 }
 
 fn proofs() -> [Operation; 2] {
-    let of = |id, path| {
-        Operation::new(TAG, id, Method::GET, path)
+    let log_proof = |operation: Operation| {
+        operation
             .with(parameters::if_none_match())
             .answers::<LogProof>(
                 200,
@@ -100,7 +114,10 @@ fn proofs() -> [Operation; 2] {
     };
     let number = parameters::number;
     [
-        of("inclusion", "/api/v1/log/inclusion")
+        Route::get(TAG, "inclusion", "/api/v1/log/inclusion")
+            .handled_by(of::<ReadLog>(), routes::log::inclusion)
+            .rpc("/aureole.v1.Receipts/ProveInclusion")
+            .like(log_proof)
             .says(
                 "Proves that the log contains a leaf",
                 "RFC 9162, section 2.1.3.",
@@ -111,7 +128,10 @@ fn proofs() -> [Operation; 2] {
                 "The size of the log to prove against. Default: the newest.",
                 false,
             )),
-        of("consistency", "/api/v1/log/consistency")
+        Route::get(TAG, "consistency", "/api/v1/log/consistency")
+            .handled_by(of::<ReadLog>(), routes::log::consistency)
+            .rpc("/aureole.v1.Receipts/ProveConsistency")
+            .like(log_proof)
             .says(
                 "Proves that the log only grew between two sizes",
                 "RFC 9162, section 2.1.4.",
@@ -128,20 +148,19 @@ fn proofs() -> [Operation; 2] {
 fn names() -> [Operation; 3] {
     let one = "/api/v1/verifying-keys/{name}";
     [
-        Operation::new(
-            TAG,
-            "listVerifyingKeys",
-            Method::GET,
-            "/api/v1/verifying-keys",
-        )
-        .says(
-            "Lists the names of published verifying keys",
-            "Lists the names of the caller's tenant; an administrator sees all. Also lists the \
-             revocations of keys that the caller can use, which offline verifiers can store.",
-        )
-        .answers::<VerifyingKeyList>(200, &[], "Published names and revoked keys.")
-        .refuses(node_errors()),
-        Operation::new(TAG, "showVerifyingKey", Method::GET, one)
+        Route::get(TAG, "listVerifyingKeys", "/api/v1/verifying-keys")
+            .performs(ListVerifyingKeys)
+            .rpc("/aureole.v1.Keys/ListVerifyingKeys")
+            .says(
+                "Lists the names of published verifying keys",
+                "Lists the names of the caller's tenant; an administrator sees all. Also lists the \
+                 revocations of keys that the caller can use, which offline verifiers can store.",
+            )
+            .answers::<VerifyingKeyList>(200, &[], "Published names and revoked keys.")
+            .refuses(node_errors()),
+        Route::get(TAG, "showVerifyingKey", one)
+            .handled_by(of::<GetVerifyingKey>(), routes::verifying_keys::show)
+            .rpc("/aureole.v1.Keys/GetVerifyingKey")
             .says("Shows the keys under a name", "Newest first.")
             .with(parameters::name())
             .with(parameters::if_none_match())
@@ -149,7 +168,9 @@ fn names() -> [Operation; 3] {
             .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
             .refuses([verifying_key::UNKNOWN])
             .refuses(node_errors()),
-        Operation::new(TAG, "publishVerifyingKey", Method::PUT, one)
+        Route::put(TAG, "publishVerifyingKey", one)
+            .handled_by(of::<PublishVerifyingKey>(), routes::verifying_keys::publish)
+            .rpc("/aureole.v1.Keys/PublishVerifyingKey")
             .says(
                 "Publishes a circuit's key, or rotates to it",
                 "The key becomes the current one under this name of the tenant. Earlier keys \
@@ -173,35 +194,37 @@ fn names() -> [Operation; 3] {
 }
 
 fn of_circuits() -> [Operation; 2] {
-    let of = |id, method, path| {
-        Operation::new(TAG, id, method, path)
+    let on_circuit = |operation: Operation| {
+        operation
             .with(parameters::circuit())
             .refuses(families(OF_COMPONENTS))
             .refuses([verifying_key::UNKNOWN])
             .refuses(node_errors())
     };
     [
-        of(
-            "showCircuitKey",
-            Method::GET,
-            "/api/v1/circuits/{circuit}/key",
-        )
-        .says(
-            "Shows a circuit's verifying key",
-            "Returns the key's digest, its names and whether it is revoked. A verifier makes the \
-             key itself from the circuit's bytes.",
-        )
-        .answers::<CircuitKey>(200, &[], "The key."),
-        of(
+        Route::get(TAG, "showCircuitKey", "/api/v1/circuits/{circuit}/key")
+            .performs_on(|path| path.circuit().map(|circuit| GetCircuitKey { circuit }))
+            .rpc("/aureole.v1.Keys/GetCircuitKey")
+            .like(on_circuit)
+            .says(
+                "Shows a circuit's verifying key",
+                "Returns the key's digest, its names and whether it is revoked. A verifier makes \
+                 the key itself from the circuit's bytes.",
+            )
+            .answers::<CircuitKey>(200, &[], "The key."),
+        Route::post(
+            TAG,
             "revokeVerifyingKey",
-            Method::POST,
             "/api/v1/circuits/{circuit}/revocation",
         )
+        .handled_by(of::<RevokeVerifyingKey>(), routes::verifying_keys::revoke)
+        .rpc("/aureole.v1.Keys/RevokeVerifyingKey")
+        .like(on_circuit)
         .says(
             "Revokes a circuit's key",
             "This is permanent: all proofs under the key become invalid, and tasks that wait for \
-             such a proof fail. It also covers circuits with the same halo2 key, including later ones. \
-             Revoking it again is allowed and keeps the first reason.",
+             such a proof fail. It also covers circuits with the same halo2 key, including later \
+             ones. Revoking it again is allowed and keeps the first reason.",
         )
         .takes::<RevocationRequest>("The reason.")
         .answers::<CircuitKey>(200, &[], "The revoked key.")

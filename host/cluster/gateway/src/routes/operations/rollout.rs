@@ -1,17 +1,21 @@
-//! OpenAPI operations for rolling out a plugin.
+//! The operations for rolling out a plugin.
 
 use aureole_api::{
     codes::{access, plugin, request, verifying_key},
     rest::{CeremonyList, Circuit, PluginSettings, PluginSettingsRequest, PreflightRequest},
 };
-use axum::http::Method;
+use aureole_verbs::{
+    ConfigurePlugin, GetPluginSettings, KeepCircuit, ListCeremonies, PreflightPlugin,
+};
 use serde_json::json;
 
 use super::{
+    Route,
     operation::{Operation, Shape},
     parameters,
     refusals::{OF_COMPONENTS, families, node_errors, storage_errors},
 };
+use crate::{access::of, routes};
 
 const SETTINGS: &str = "/api/v1/plugins/{plugin}/settings";
 
@@ -20,7 +24,9 @@ pub(super) fn operations() -> Vec<Operation> {
 }
 
 fn settings() -> Operation {
-    Operation::new("plugins", "showPluginSettings", Method::GET, SETTINGS)
+    Route::get("plugins", "showPluginSettings", SETTINGS)
+        .performs_on(|path| path.plugin().map(|plugin| GetPluginSettings { plugin }))
+        .rpc("/aureole.v1.Plugins/GetPluginSettings")
         .says(
             "Shows a plugin's settings",
             "Only the tenant that uploaded the plugin has settings for it.",
@@ -32,7 +38,9 @@ fn settings() -> Operation {
 }
 
 fn configure() -> Operation {
-    Operation::new("plugins", "configurePlugin", Method::PUT, SETTINGS)
+    Route::put("plugins", "configurePlugin", SETTINGS)
+        .handled_by(of::<ConfigurePlugin>(), routes::rollout::configure)
+        .rpc("/aureole.v1.Plugins/ConfigurePlugin")
         .says(
             "Changes a plugin's settings",
             "Sets whether the bare name means this version, and whether sharing withholds its \
@@ -50,7 +58,9 @@ fn configure() -> Operation {
 
 fn preflight() -> Operation {
     let path = "/api/v1/plugins/{plugin}/preflight";
-    Operation::new("plugins", "preflightPlugin", Method::POST, path)
+    Route::post("plugins", "preflightPlugin", path)
+        .handled_by(of::<PreflightPlugin>(), routes::rollout::preflight)
+        .rpc("/aureole.v1.Plugins/PreflightPlugin")
         .says(
             "Checks a planned upload or sharing",
             "Checks the signer, the name and version, the number of plugins, the caller's role and \
@@ -74,7 +84,9 @@ fn preflight() -> Operation {
 
 fn keep() -> Operation {
     let path = "/api/v1/circuits/{circuit}/keep";
-    Operation::new("circuits", "keepCircuit", Method::POST, path)
+    Route::post("circuits", "keepCircuit", path)
+        .performs_on(|path| path.circuit().map(|circuit| KeepCircuit { circuit }))
+        .rpc("/aureole.v1.Circuits/KeepCircuit")
         .says(
             "Keeps a circuit",
             "A ready circuit is then not forgotten to make room for others. It still counts for \
@@ -87,16 +99,13 @@ fn keep() -> Operation {
 }
 
 fn ceremonies() -> Operation {
-    Operation::new(
-        "circuits",
-        "listCeremonies",
-        Method::GET,
-        "/api/v1/ceremonies",
-    )
-    .says(
-        "Lists ceremonies",
-        "The public parameters that were imported into the cluster.",
-    )
-    .answers::<CeremonyList>(200, &[], "One item for each file.")
-    .refuses(node_errors())
+    Route::get("circuits", "listCeremonies", "/api/v1/ceremonies")
+        .performs(ListCeremonies)
+        .rpc("/aureole.v1.Circuits/ListCeremonies")
+        .says(
+            "Lists ceremonies",
+            "The public parameters that were imported into the cluster.",
+        )
+        .answers::<CeremonyList>(200, &[], "One item for each file.")
+        .refuses(node_errors())
 }

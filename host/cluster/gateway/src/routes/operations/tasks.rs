@@ -1,4 +1,4 @@
-//! OpenAPI operations for tasks.
+//! The operations for tasks.
 
 use aureole_api::{
     Problem,
@@ -8,15 +8,20 @@ use aureole_api::{
         TogetherRequest,
     },
 };
-use axum::http::Method;
+use aureole_verbs::{
+    CancelTask, EraseTask, ExplainTask, GetProof, GetProofFile, GetTask, ListTasks, SubmitTask,
+    SubmitTogether, WatchTask,
+};
 use schemars::{Schema, SchemaGenerator};
 use serde_json::{Value, json};
 
 use super::{
+    Route,
     operation::{Body, Header, Operation, Shape},
     parameters,
     refusals::{OF_TASKS, families, node_errors, storage_errors},
 };
+use crate::{access::of, grpc, routes};
 
 const TAG: &str = "tasks";
 
@@ -48,7 +53,9 @@ fn request() -> Value {
 }
 
 fn submit() -> Operation {
-    Operation::new(TAG, "submitTask", Method::POST, "/api/v1/tasks")
+    Route::post(TAG, "submitTask", "/api/v1/tasks")
+        .handled_by(of::<SubmitTask>(), routes::tasks::submit)
+        .rpc("/aureole.v1.Tasks/SubmitTask")
         .says(
             "Submits a task",
             "Responds as soon as the task is stored. With `wait`, it responds when the task has \
@@ -77,7 +84,9 @@ fn submit() -> Operation {
 
 fn submit_to() -> Operation {
     let plugin = parameters::plugin();
-    Operation::new(TAG, "prove", Method::POST, "/api/v1/tasks/{task}")
+    Route::post(TAG, "prove", "/api/v1/tasks/{task}")
+        .handled_by(of::<SubmitTask>(), routes::tasks::submit_to)
+        .shares_rpc("/aureole.v1.Tasks/SubmitTask")
         .says(
             "Proves with a plugin's default circuit",
             "The path names the plugin, and the body is the input. The request waits for the \
@@ -107,7 +116,9 @@ fn submit_to() -> Operation {
 }
 
 fn batch() -> Operation {
-    Operation::new(TAG, "submitTasks", Method::POST, "/api/v1/tasks:batch")
+    Route::post(TAG, "submitTasks", "/api/v1/tasks:batch")
+        .handled_by(of::<SubmitTask>(), routes::batch::submit)
+        .rpc("/aureole.v1.Tasks/SubmitTasks")
         .says(
             "Submits many tasks",
             "Each item is accepted or refused on its own. If an item is malformed, the whole \
@@ -124,38 +135,37 @@ fn batch() -> Operation {
 }
 
 fn together() -> Operation {
-    Operation::new(
-        TAG,
-        "submitTogether",
-        Method::POST,
-        "/api/v1/tasks:together",
-    )
-    .says(
-        "Submits a task that makes one proof of several inputs",
-        "The proof takes less time and fewer bytes than a proof for each input. All inputs are \
+    Route::post(TAG, "submitTogether", "/api/v1/tasks:together")
+        .handled_by(of::<SubmitTogether>(), routes::tasks::submit_together)
+        .rpc("/aureole.v1.Tasks/SubmitTogether")
+        .says(
+            "Submits a task that makes one proof of several inputs",
+            "The proof takes less time and fewer bytes than a proof for each input. All inputs are \
              checked before proving begins. One bad input fails the task, and the error's path \
              begins with `/inputs/` and its index. Responds as `submitTask` does.",
-    )
-    .with(parameters::wait("no wait"))
-    .with(parameters::idempotency_key(parameters::KEY_OF_TASK))
-    .takes::<TogetherRequest>("A circuit or a plugin, and the inputs.")
-    .example(
-        "merkle",
-        json!({"plugin": "merkle", "params": {"depth": 8}, "inputs": [input(), input()]}),
-    )
-    .answers::<Task>(200, &[Header::Location], "The task is done or cancelled.")
-    .answers::<Task>(202, &[Header::Location], "The task was accepted.")
-    .refuses([request::ID, request::IDEMPOTENCY_CONFLICT])
-    .refuses(families(OF_TASKS))
-    .refuses([verifying_key::REVOKED])
-    .refuses(node_errors())
-    .refuses(storage_errors())
-    .leads_to("showTask", "task", "$response.body#/id")
-    .leads_to("downloadProof", "task", "$response.body#/id")
+        )
+        .with(parameters::wait("no wait"))
+        .with(parameters::idempotency_key(parameters::KEY_OF_TASK))
+        .takes::<TogetherRequest>("A circuit or a plugin, and the inputs.")
+        .example(
+            "merkle",
+            json!({"plugin": "merkle", "params": {"depth": 8}, "inputs": [input(), input()]}),
+        )
+        .answers::<Task>(200, &[Header::Location], "The task is done or cancelled.")
+        .answers::<Task>(202, &[Header::Location], "The task was accepted.")
+        .refuses([request::ID, request::IDEMPOTENCY_CONFLICT])
+        .refuses(families(OF_TASKS))
+        .refuses([verifying_key::REVOKED])
+        .refuses(node_errors())
+        .refuses(storage_errors())
+        .leads_to("showTask", "task", "$response.body#/id")
+        .leads_to("downloadProof", "task", "$response.body#/id")
 }
 
 fn list() -> Operation {
-    Operation::new(TAG, "listTasks", Method::GET, "/api/v1/tasks")
+    Route::get(TAG, "listTasks", "/api/v1/tasks")
+        .handled_by(of::<ListTasks>(), routes::tasks::list)
+        .rpc("/aureole.v1.Tasks/ListTasks")
         .says(
             "Lists tasks",
             "Returns one page in the requested order. Pass `next` as `before` to get the next \
@@ -181,7 +191,9 @@ fn list() -> Operation {
 }
 
 fn show() -> Operation {
-    Operation::new(TAG, "showTask", Method::GET, "/api/v1/tasks/{task}")
+    Route::get(TAG, "showTask", "/api/v1/tasks/{task}")
+        .handled_by(of::<GetTask>(), routes::tasks::show)
+        .rpc("/aureole.v1.Tasks/GetTask")
         .says(
             "Shows a task",
             "Includes the proof and public inputs once the task is done. Use `wait` to wait for \
@@ -197,7 +209,9 @@ fn show() -> Operation {
 }
 
 fn cancel() -> Operation {
-    Operation::new(TAG, "cancelTask", Method::DELETE, "/api/v1/tasks/{task}")
+    Route::delete(TAG, "cancelTask", "/api/v1/tasks/{task}")
+        .handled_by(of::<CancelTask>(), routes::tasks::cancel)
+        .rpc("/aureole.v1.Tasks/CancelTask")
         .says(
             "Cancels a task",
             "Stops the task if it is running. Cancelling it again is allowed. A finished task \
@@ -212,7 +226,9 @@ fn cancel() -> Operation {
 }
 
 fn erase() -> Operation {
-    Operation::new(TAG, "eraseTask", Method::POST, "/api/v1/tasks/{task}/erase")
+    Route::post(TAG, "eraseTask", "/api/v1/tasks/{task}/erase")
+        .performs_on(|path| path.task().map(|task| EraseTask { task }))
+        .rpc("/aureole.v1.Tasks/EraseTask")
         .says(
             "Erases a finished task",
             "Removes the task's proof, public inputs, receipt, labels and webhook events for good. \
@@ -226,52 +242,48 @@ fn erase() -> Operation {
 }
 
 fn explain() -> Operation {
-    Operation::new(
-        TAG,
-        "explainTask",
-        Method::GET,
-        "/api/v1/tasks/{task}/explain",
-    )
-    .says(
-        "Explains why a task waits",
-        "Shows what the task waits for, how many tasks are ahead of it, and when it should start \
-         and end.",
-    )
-    .with(parameters::task())
-    .answers::<Explanation>(200, &[], "The explanation.")
-    .refuses([task::UNKNOWN, task::FINISHED])
-    .refuses(node_errors())
+    Route::get(TAG, "explainTask", "/api/v1/tasks/{task}/explain")
+        .performs_on(|path| path.task().map(|task| ExplainTask { task }))
+        .rpc("/aureole.v1.Tasks/ExplainTask")
+        .says(
+            "Explains why a task waits",
+            "Shows what the task waits for, how many tasks are ahead of it, and when it should \
+             start and end.",
+        )
+        .with(parameters::task())
+        .answers::<Explanation>(200, &[], "The explanation.")
+        .refuses([task::UNKNOWN, task::FINISHED])
+        .refuses(node_errors())
 }
 
 fn proof() -> Operation {
-    Operation::new(
-        TAG,
-        "downloadProof",
-        Method::GET,
-        "/api/v1/tasks/{task}/proof",
-    )
-    .says(
-        "Downloads a proof",
-        "Returns the proof's bytes, or the task's error if it failed.",
-    )
-    .with(parameters::task())
-    .with(parameters::if_none_match())
-    .replies(
-        200,
-        "application/octet-stream",
-        Shape::Bytes,
-        &[Header::Etag],
-        "The proof.",
-    )
-    .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
-    .refuses(families(OF_TASKS))
-    .refuses([verifying_key::REVOKED])
-    .refuses(node_errors())
+    Route::get(TAG, "downloadProof", "/api/v1/tasks/{task}/proof")
+        .handled_by(of::<GetProof>(), routes::tasks::proof)
+        .rpc("/aureole.v1.Tasks/GetProof")
+        .says(
+            "Downloads a proof",
+            "Returns the proof's bytes, or the task's error if it failed.",
+        )
+        .with(parameters::task())
+        .with(parameters::if_none_match())
+        .replies(
+            200,
+            "application/octet-stream",
+            Shape::Bytes,
+            &[Header::Etag],
+            "The proof.",
+        )
+        .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
+        .refuses(families(OF_TASKS))
+        .refuses([verifying_key::REVOKED])
+        .refuses(node_errors())
 }
 
 fn bundle() -> Operation {
     let path = "/api/v1/tasks/{task}/bundle";
-    Operation::new(TAG, "downloadBundle", Method::GET, path)
+    Route::get(TAG, "downloadBundle", path)
+        .handled_by(of::<GetProofFile>(), routes::proofs::file)
+        .rpc("/aureole.v1.Tasks/GetProofFile")
         .says(
             "Downloads a proof as one file",
             "An `aureole-proof/1`: the circuit, the plugin's parameters, the public inputs, the \
@@ -310,7 +322,9 @@ fn event(schemas: &mut SchemaGenerator) -> Schema {
 }
 
 fn events() -> Operation {
-    Operation::new(TAG, "watchTask", Method::GET, "/api/v1/tasks/{task}/events")
+    Route::get(TAG, "watchTask", "/api/v1/tasks/{task}/events")
+        .handled_by(of::<WatchTask>(), routes::events::watch)
+        .shares_rpc(grpc::WATCH_TASK)
         .says(
             "Watches a task",
             "Streams server-sent events. `task` has the task's state and the estimated remaining \

@@ -1,4 +1,4 @@
-//! OpenAPI operations for the caller's identity, tenants, API keys and the audit trail.
+//! The operations for the caller's identity, tenants, API keys and the audit trail.
 
 use aureole_api::{
     codes::{access, circuit, request},
@@ -7,14 +7,19 @@ use aureole_api::{
         TenantList, TenantRequest, Usage,
     },
 };
-use axum::http::Method;
+use aureole_verbs::{
+    CreateApiKey, GetApiKey, GetBill, GetMe, GetOverview, GetTenant, GetUsage, ListActs,
+    ListApiKeys, ListTenants, PutTenant, RevokeApiKey, SharePlugin,
+};
 use serde_json::json;
 
 use super::{
+    Route,
     operation::{Header, Operation, Shape},
     parameters,
     refusals::{OF_COMPONENTS, families, node_errors},
 };
+use crate::{access::of, routes};
 
 const TAG: &str = "tenants";
 
@@ -26,7 +31,9 @@ pub(super) fn operations() -> Vec<Operation> {
 }
 
 fn me() -> Operation {
-    Operation::new(TAG, "me", Method::GET, "/api/v1/me")
+    Route::get(TAG, "me", "/api/v1/me")
+        .performs(GetMe)
+        .rpc("/aureole.v1.Tenants/GetMe")
         .says(
             "Shows the caller's identity",
             "Returns the key's tenant and role, and the tenant's usage and quotas.",
@@ -37,7 +44,9 @@ fn me() -> Operation {
 
 fn share() -> Operation {
     let path = "/api/v1/plugins/{plugin}/visibility";
-    Operation::new(TAG, "sharePlugin", Method::PUT, path)
+    Route::put(TAG, "sharePlugin", path)
+        .handled_by(of::<SharePlugin>(), routes::admin::share)
+        .rpc("/aureole.v1.Plugins/SharePlugin")
         .says(
             "Sets which tenants may use a plugin",
             "A plugin is private to the tenant that uploaded it, shared with named tenants, or \
@@ -56,7 +65,9 @@ fn share() -> Operation {
 }
 
 fn audit() -> Operation {
-    Operation::new(TAG, "audit", Method::GET, "/api/v1/admin/audit")
+    Route::get(TAG, "audit", "/api/v1/admin/audit")
+        .handled_by(of::<ListActs>(), routes::admin::audit)
+        .rpc("/aureole.v1.Tenants/ListActs")
         .says(
             "Shows the audit trail",
             "Lists administrative acts, newest first. An auditor sees those that concern its \
@@ -69,7 +80,9 @@ fn audit() -> Operation {
 }
 
 fn bill() -> Operation {
-    Operation::new(TAG, "showBill", Method::GET, "/api/v1/admin/bill")
+    Route::get(TAG, "showBill", "/api/v1/admin/bill")
+        .handled_by(of::<GetBill>(), routes::bill::bill)
+        .rpc("/aureole.v1.Tenants/GetBill")
         .says(
             "Shows what tenants used in a period",
             "Sums the tasks that ended in the period, by tenant and plugin. Days are those of UTC. \
@@ -91,7 +104,9 @@ fn bill() -> Operation {
 }
 
 fn overview() -> Operation {
-    Operation::new(TAG, "overview", Method::GET, "/api/v1/admin/overview")
+    Route::get(TAG, "overview", "/api/v1/admin/overview")
+        .performs(GetOverview)
+        .rpc("/aureole.v1.Cluster/GetOverview")
         .says(
             "Shows the state of the cluster",
             "Shows the queue and each tenant's load, the workers, the leader, and how far each \
@@ -102,27 +117,32 @@ fn overview() -> Operation {
 }
 
 fn tenants() -> [Operation; 4] {
-    let of = |id, method, path| {
-        Operation::new(TAG, id, method, path)
-            .with(parameters::tenant())
-            .refuses(node_errors())
-    };
     let one = "/api/v1/admin/tenants/{tenant}";
     [
-        Operation::new(TAG, "listTenants", Method::GET, "/api/v1/admin/tenants")
+        Route::get(TAG, "listTenants", "/api/v1/admin/tenants")
+            .performs(ListTenants)
+            .rpc("/aureole.v1.Tenants/ListTenants")
             .says(
                 "Lists tenants",
                 "Sorted by name, each with its weight and quotas.",
             )
             .answers::<TenantList>(200, &[], "All tenants.")
             .refuses(node_errors()),
-        of("showTenant", Method::GET, one)
+        Route::get(TAG, "showTenant", one)
+            .handled_by(of::<GetTenant>(), routes::admin::tenant)
+            .rpc("/aureole.v1.Tenants/GetTenant")
+            .with(parameters::tenant())
+            .refuses(node_errors())
             .says("Shows a tenant", "")
             .with(parameters::if_none_match())
             .answers::<Tenant>(200, &[Header::Etag], "The tenant.")
             .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
             .refuses([access::TENANT_UNKNOWN]),
-        of("putTenant", Method::PUT, one)
+        Route::put(TAG, "putTenant", one)
+            .handled_by(of::<PutTenant>(), routes::admin::put_tenant)
+            .rpc("/aureole.v1.Tenants/PutTenant")
+            .with(parameters::tenant())
+            .refuses(node_errors())
             .says(
                 "Creates or changes a tenant",
                 "Missing fields keep their value. A suspended tenant gets no new work, and its \
@@ -139,21 +159,23 @@ fn tenants() -> [Operation; 4] {
             .refuses([access::TENANT_FIELD, access::TENANT_DEFAULT])
             .refuses([access::TENANT_UNKNOWN, circuit::LEDGER])
             .refuses([request::PRECONDITION]),
-        of(
-            "showUsage",
-            Method::GET,
-            "/api/v1/admin/tenants/{tenant}/usage",
-        )
-        .says("Shows a tenant's usage", "")
-        .answers::<Usage>(200, &[], "The usage and the quotas.")
-        .refuses([access::TENANT_UNKNOWN]),
+        Route::get(TAG, "showUsage", "/api/v1/admin/tenants/{tenant}/usage")
+            .performs_on(|path| path.tenant().map(|tenant| GetUsage { tenant }))
+            .rpc("/aureole.v1.Tenants/GetUsage")
+            .with(parameters::tenant())
+            .refuses(node_errors())
+            .says("Shows a tenant's usage", "")
+            .answers::<Usage>(200, &[], "The usage and the quotas.")
+            .refuses([access::TENANT_UNKNOWN]),
     ]
 }
 
 fn keys() -> [Operation; 4] {
     let all = "/api/v1/admin/keys";
     [
-        Operation::new(TAG, "listKeys", Method::GET, all)
+        Route::get(TAG, "listKeys", all)
+            .handled_by(of::<ListApiKeys>(), routes::admin::keys)
+            .rpc("/aureole.v1.Tenants/ListApiKeys")
             .says(
                 "Lists API keys",
                 "Shows their public parts. The secrets are not stored.",
@@ -162,7 +184,9 @@ fn keys() -> [Operation; 4] {
             .answers::<KeyList>(200, &[], "The keys.")
             .refuses([request::ID])
             .refuses(node_errors()),
-        Operation::new(TAG, "createKey", Method::POST, all)
+        Route::post(TAG, "createKey", all)
+            .handled_by(of::<CreateApiKey>(), routes::admin::create_key)
+            .rpc("/aureole.v1.Tenants/CreateApiKey")
             .says(
                 "Creates an API key",
                 "Only this response contains the key itself. Repeating the request creates \
@@ -184,13 +208,17 @@ fn keys() -> [Operation; 4] {
             .refuses([request::IDEMPOTENCY_CONFLICT])
             .refuses(node_errors())
             .leads_to("revokeKey", "key", "$response.body#/key/id"),
-        Operation::new(TAG, "showKey", Method::GET, "/api/v1/admin/keys/{key}")
+        Route::get(TAG, "showKey", "/api/v1/admin/keys/{key}")
+            .performs_on(|path| path.key().map(|key| GetApiKey { key }))
+            .rpc("/aureole.v1.Tenants/GetApiKey")
             .says("Shows an API key", "The secret is never shown.")
             .with(parameters::key())
             .answers::<Key>(200, &[], "The key.")
             .refuses([access::KEY_UNKNOWN])
             .refuses(node_errors()),
-        Operation::new(TAG, "revokeKey", Method::DELETE, "/api/v1/admin/keys/{key}")
+        Route::delete(TAG, "revokeKey", "/api/v1/admin/keys/{key}")
+            .performs_on(|path| path.key().map(|key| RevokeApiKey { key }))
+            .rpc("/aureole.v1.Tenants/RevokeApiKey")
             .says(
                 "Revokes an API key",
                 "The key stops working at once. Revoking it again is allowed.",

@@ -1,17 +1,22 @@
-//! OpenAPI operations for webhooks and workers.
+//! The operations for webhooks and workers.
 
 use aureole_api::{
     codes::{circuit, webhook, worker},
     rest::{Delivery, DeliveryList, Webhook, WebhookList, WebhookRequest, WebhookTest, WorkerList},
 };
-use axum::http::Method;
+use aureole_verbs::{
+    CreateWebhook, DeleteWebhook, GetWebhook, ListDeliveries, ListWebhooks, ListWorkers,
+    ReplayDelivery, RotateWebhookSecret, TestWebhook, TrustWorker,
+};
 use serde_json::json;
 
 use super::{
+    Route,
     operation::{Header, Operation, Shape},
     parameters,
     refusals::node_errors,
 };
+use crate::{access::of, routes};
 
 const TAG: &str = "webhooks";
 
@@ -23,8 +28,8 @@ pub(super) fn operations() -> Vec<Operation> {
 }
 
 /// An operation on one webhook.
-fn of(id: &'static str, method: Method, path: &'static str) -> Operation {
-    Operation::new(TAG, id, method, path)
+fn on_webhook(operation: Operation) -> Operation {
+    operation
         .with(parameters::webhook())
         .refuses([webhook::UNKNOWN])
         .refuses(node_errors())
@@ -33,7 +38,9 @@ fn of(id: &'static str, method: Method, path: &'static str) -> Operation {
 fn hooks() -> Vec<Operation> {
     let (all, one) = ("/api/v1/webhooks", "/api/v1/webhooks/{webhook}");
     vec![
-        Operation::new(TAG, "createWebhook", Method::POST, all)
+        Route::post(TAG, "createWebhook", all)
+            .handled_by(of::<CreateWebhook>(), routes::webhooks::create)
+            .rpc("/aureole.v1.Webhooks/CreateWebhook")
             .says(
                 "Creates a webhook",
                 "When a proving task of the tenant ends, an event is sent to the URL, signed \
@@ -56,34 +63,44 @@ fn hooks() -> Vec<Operation> {
             .leads_to("showWebhook", "webhook", "$response.body#/id")
             .leads_to("listDeliveries", "webhook", "$response.body#/id")
             .leads_to("deleteWebhook", "webhook", "$response.body#/id"),
-        Operation::new(TAG, "listWebhooks", Method::GET, all)
+        Route::get(TAG, "listWebhooks", all)
+            .performs(ListWebhooks)
+            .rpc("/aureole.v1.Webhooks/ListWebhooks")
             .says("Lists the tenant's webhooks", "")
             .answers::<WebhookList>(200, &[], "The webhooks.")
             .refuses(node_errors()),
-        of("showWebhook", Method::GET, one)
+        Route::get(TAG, "showWebhook", one)
+            .performs_on(|path| path.webhook().map(|webhook| GetWebhook { webhook }))
+            .rpc("/aureole.v1.Webhooks/GetWebhook")
+            .like(on_webhook)
             .says("Shows a webhook", "")
             .answers::<Webhook>(200, &[], "The webhook."),
-        of("deleteWebhook", Method::DELETE, one)
+        Route::delete(TAG, "deleteWebhook", one)
+            .handled_by(of::<DeleteWebhook>(), routes::webhooks::delete)
+            .rpc("/aureole.v1.Webhooks/DeleteWebhook")
+            .like(on_webhook)
             .says("Deletes a webhook", "Its pending events are dropped.")
             .replies(204, "", Shape::Empty, &[], "The webhook was deleted."),
-        of(
-            "testWebhook",
-            Method::POST,
-            "/api/v1/webhooks/{webhook}/test",
-        )
-        .says(
-            "Sends a test event",
-            "Sends one event and reports the result. A failed delivery also gives 200. A webhook \
-             is disabled when its receiver responds with 410. A delivered test event enables it \
-             again, and its pending events are sent.",
-        )
-        .answers::<WebhookTest>(200, &[], "The result of the delivery.")
-        .refuses([webhook::OFF]),
-        of(
+        Route::post(TAG, "testWebhook", "/api/v1/webhooks/{webhook}/test")
+            .performs_on(|path| path.webhook().map(|webhook| TestWebhook { webhook }))
+            .rpc("/aureole.v1.Webhooks/TestWebhook")
+            .like(on_webhook)
+            .says(
+                "Sends a test event",
+                "Sends one event and reports the result. A failed delivery also gives 200. A \
+                 webhook is disabled when its receiver responds with 410. A delivered test event \
+                 enables it again, and its pending events are sent.",
+            )
+            .answers::<WebhookTest>(200, &[], "The result of the delivery.")
+            .refuses([webhook::OFF]),
+        Route::post(
+            TAG,
             "rotateWebhookSecret",
-            Method::POST,
             "/api/v1/webhooks/{webhook}/secret",
         )
+        .handled_by(of::<RotateWebhookSecret>(), routes::webhooks::rotate_secret)
+        .rpc("/aureole.v1.Webhooks/RotateWebhookSecret")
+        .like(on_webhook)
         .says(
             "Replaces a webhook's secret",
             "Only this response contains the new secret. For a day, events are also signed with \
@@ -95,18 +112,24 @@ fn hooks() -> Vec<Operation> {
 
 fn deliveries() -> [Operation; 2] {
     [
-        of(
+        Route::get(
+            TAG,
             "listDeliveries",
-            Method::GET,
             "/api/v1/webhooks/{webhook}/deliveries",
         )
+        .performs_on(|path| path.webhook().map(|webhook| ListDeliveries { webhook }))
+        .rpc("/aureole.v1.Webhooks/ListDeliveries")
+        .like(on_webhook)
         .says("Lists a webhook's pending and ended deliveries", "")
         .answers::<DeliveryList>(200, &[], "The deliveries."),
-        of(
+        Route::post(
+            TAG,
             "replayDelivery",
-            Method::POST,
             "/api/v1/webhooks/{webhook}/deliveries/{task}/replay",
         )
+        .handled_by(of::<ReplayDelivery>(), routes::webhooks::replay)
+        .rpc("/aureole.v1.Webhooks/ReplayDelivery")
+        .like(on_webhook)
         .says(
             "Sends a task's event again",
             "A pending delivery is tried at once. One that was given up starts again.",
@@ -120,23 +143,22 @@ fn deliveries() -> [Operation; 2] {
 fn workers() -> [Operation; 2] {
     let tag = "node";
     [
-        Operation::new(tag, "listWorkers", Method::GET, "/api/v1/workers")
+        Route::get(tag, "listWorkers", "/api/v1/workers")
+            .performs(ListWorkers)
+            .rpc("/aureole.v1.Cluster/ListWorkers")
             .says("Lists the workers that are connected or in quarantine", "")
             .answers::<WorkerList>(200, &[], "The workers.")
             .refuses(node_errors()),
-        Operation::new(
-            tag,
-            "trustWorker",
-            Method::DELETE,
-            "/api/v1/workers/{worker}/quarantine",
-        )
-        .says(
-            "Ends a worker's quarantine",
-            "A worker is put into quarantine after three invalid proofs.",
-        )
-        .with(parameters::worker())
-        .answers::<WorkerList>(200, &[], "The updated list of workers.")
-        .refuses([worker::UNKNOWN])
-        .refuses(node_errors()),
+        Route::delete(tag, "trustWorker", "/api/v1/workers/{worker}/quarantine")
+            .performs_on(|path| path.worker().map(|worker| TrustWorker { worker }))
+            .rpc("/aureole.v1.Cluster/TrustWorker")
+            .says(
+                "Ends a worker's quarantine",
+                "A worker is put into quarantine after three invalid proofs.",
+            )
+            .with(parameters::worker())
+            .answers::<WorkerList>(200, &[], "The updated list of workers.")
+            .refuses([worker::UNKNOWN])
+            .refuses(node_errors()),
     ]
 }
