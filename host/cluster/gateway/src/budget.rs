@@ -6,10 +6,11 @@
 //! When the budget is used up, the request is refused with `node.busy`. It is never queued, because
 //! a waiting request holds a connection.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aureole_api::{Problem, codes::node};
 use aureole_ledger::TenantId;
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::limits::REQUEST_WEIGHT_MAX;
@@ -84,7 +85,7 @@ impl Reservation {
     /// # Errors
     /// `node.busy`, when the tenant's share or the whole budget is used up.
     pub(crate) fn grow_to(&self, weight: Weight) -> Result<(), Problem> {
-        let mut held = self.held();
+        let mut held = self.held.lock();
         self.cover(&mut held, weight.0, 0)
     }
 
@@ -93,13 +94,13 @@ impl Reservation {
     /// # Errors
     /// As [`Reservation::grow_to`].
     pub(crate) fn add_built(&self, weight: u64) -> Result<(), Problem> {
-        let mut held = self.held();
+        let mut held = self.held.lock();
         self.cover(&mut held, 0, weight)
     }
 
     /// Returns the weight so far, which also tells how much work the request is.
     pub(crate) fn weight(&self) -> usize {
-        let held = self.held();
+        let held = self.held.lock();
         usize::try_from(held.body + held.built).unwrap_or(usize::MAX)
     }
 
@@ -144,17 +145,13 @@ impl Reservation {
 
     /// Releases the whole reservation, once the gateway no longer holds the body.
     pub(crate) fn release(&self) {
-        let mut held = self.held();
+        let mut held = self.held.lock();
         held.of_all = None;
         held.body = 0;
         held.built = 0;
         if let Some(of_tenant) = &mut held.of_tenant {
             of_tenant.release();
         }
-    }
-
-    fn held(&self) -> MutexGuard<'_, Permits> {
-        self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,10 +1,9 @@
 //! Counts how much of a shared resource each tenant or address holds, so that one cannot take it
 //! all.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeMap, sync::Arc};
+
+use parking_lot::Mutex;
 
 /// The count of each owner; clones share them. Owners with a count of zero are removed.
 #[derive(Debug)]
@@ -57,10 +56,6 @@ impl<K: Ord> Shares<K> {
             count: 0,
         }
     }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<K, u32>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 // === impl Share ===
@@ -104,7 +99,7 @@ impl<K: Ord> Share<K> {
     where
         K: Clone,
     {
-        let mut taken = self.shares.lock();
+        let mut taken = self.shares.0.lock();
         let has = taken.get(&self.owner).copied().unwrap_or(0);
         let of_all = taken.values().fold(0, |sum, it| it.saturating_add(sum));
         if !allows(has, of_all) {
@@ -117,7 +112,7 @@ impl<K: Ord> Share<K> {
 
     /// Releases the whole share.
     pub(crate) fn release(&mut self) {
-        let mut taken = self.shares.lock();
+        let mut taken = self.shares.0.lock();
         if let Some(count) = taken.get_mut(&self.owner) {
             *count = count.saturating_sub(self.count);
             if *count == 0 {
@@ -154,7 +149,7 @@ mod tests {
         drop(first);
         drop(shares.take(&greedy, 2).unwrap());
         drop(second);
-        assert!(shares.lock().is_empty());
+        assert!(shares.0.lock().is_empty());
     }
 
     #[test]
@@ -169,6 +164,6 @@ mod tests {
         first.release();
         assert_eq!(second.grow(7, 10), Err(4));
         drop((first, second));
-        assert!(shares.lock().is_empty());
+        assert!(shares.0.lock().is_empty());
     }
 }

@@ -5,11 +5,12 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError, Weak},
+    sync::{Arc, Weak},
 };
 
 use aureole_api::{Problem, codes};
 use aureole_ledger::TenantId;
+use parking_lot::Mutex;
 
 use crate::{
     Config,
@@ -53,7 +54,7 @@ impl TenantConnections {
         ConnectionUsers(users): &ConnectionUsers,
         tenant: &TenantId,
     ) -> Result<ConnectionUse, Problem> {
-        let mut users = users.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut users = users.lock();
         if let Some(used) = users.get(tenant).and_then(Weak::upgrade) {
             return Ok(used);
         }

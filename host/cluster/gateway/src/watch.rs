@@ -15,7 +15,7 @@ pub(crate) mod slots;
 use std::{
     collections::{BTreeMap, VecDeque},
     fmt,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
@@ -25,6 +25,7 @@ use aureole_api::{
 };
 use aureole_ledger::{TaskId, TenantId};
 use aureole_verbs::{Caller, Credential, ExplainTask, GetTask, Seen, WatchTask};
+use parking_lot::Mutex;
 use tokio::{
     sync::broadcast,
     time::{Instant, sleep_until},
@@ -94,7 +95,7 @@ struct PollerGuard {
 
 impl Drop for PollerGuard {
     fn drop(&mut self) {
-        let mut watched = self.hub.watched();
+        let mut watched = self.hub.watched.lock();
         // Do not remove the entry of a later poller for the same task.
         if watched
             .get(&self.key)
@@ -159,7 +160,7 @@ impl Hub {
     ) -> (Option<Update>, broadcast::Receiver<Update>) {
         let credential = caller.credential.to_string();
         let key = (caller.tenant.clone(), credential, task);
-        let mut watched = self.watched();
+        let mut watched = self.watched.lock();
         if let Some(known) = watched.get(&key) {
             return (known.latest.clone(), known.updates.subscribe());
         }
@@ -184,7 +185,7 @@ impl Hub {
     /// Sends an update to all watchers of a task. Removes the task and returns `false` if this was
     /// the last update or no watcher is left.
     fn publish(&self, key: &Key, update: Update, last: bool) -> bool {
-        let mut watched = self.watched();
+        let mut watched = self.watched.lock();
         let Some(known) = watched.get_mut(key) else {
             return false;
         };
@@ -195,10 +196,6 @@ impl Hub {
             watched.remove(key);
         }
         goes_on
-    }
-
-    fn watched(&self) -> MutexGuard<'_, BTreeMap<Key, WatchedTask>> {
-        self.watched.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,9 +1,10 @@
 //! An identity provider: fetches its signing keys when needed and caches them while they are valid.
 
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
+use parking_lot::Mutex;
 use reqwest::Client;
 use serde::Deserialize;
 use thiserror::Error;
@@ -108,7 +109,7 @@ impl Issuer {
             drop(fetched.changed().await);
         }
         let keys = {
-            let known = shared.known();
+            let known = shared.known.lock();
             if known.fetched.is_none_or(|at| at.elapsed() >= STALE_MAX) {
                 let reason = known.failure.clone().unwrap_or_default();
                 return Err(CheckError::Away { reason });
@@ -132,7 +133,7 @@ impl fmt::Debug for Issuer {
 impl Shared {
     /// Whether what is known settles a token with this header.
     fn has_fresh(&self, head: &Head) -> bool {
-        let known = self.known();
+        let known = self.known.lock();
         let fresh = known.fetched.is_some_and(|at| at.elapsed() < FRESH_FOR);
         fresh && known.has_candidate(head)
     }
@@ -140,7 +141,7 @@ impl Shared {
     /// Whether a token with this header is checked while keys are fetched: only by keys that were
     /// left to count because the issuer is away. Else a key that was taken back would count once more.
     fn may_go_on(&self, head: &Head) -> bool {
-        let known = self.known();
+        let known = self.known.lock();
         known.failure.is_some() && known.has_candidate(head)
     }
 
@@ -148,7 +149,7 @@ impl Shared {
     /// the end of this fetch or of the running one. The fetch runs in its own task and counts as
     /// tried from its start, so callers that go away neither stop it nor cause another.
     fn refresh(shared: &Arc<Self>) -> Option<watch::Receiver<()>> {
-        let mut known = shared.known();
+        let mut known = shared.known.lock();
         let under_way = known.fetching.as_ref();
         if let Some(fetching) = under_way.filter(|fetching| fetching.has_changed().is_ok()) {
             return Some(fetching.clone());
@@ -171,7 +172,7 @@ impl Shared {
 
     /// Notes what came of a fetch.
     fn keep(&self, found: Result<KeySet, FetchError>) {
-        let mut known = self.known();
+        let mut known = self.known.lock();
         let now = Instant::now();
         known.tried = Some(now);
         match found {
@@ -211,10 +212,6 @@ impl Shared {
             return Err(FetchError::NoKey { url });
         }
         Ok(keys)
-    }
-
-    fn known(&self) -> MutexGuard<'_, CachedKeys> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -6,8 +6,8 @@
     reason = "a test that cannot go on fails"
 )]
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use aureole_oidc::{Bearer, CheckError, Issuer, Refusal, Rules};
@@ -17,6 +17,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use axum::{Json, Router};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use parking_lot::Mutex;
 use ring::rand::SystemRandom;
 use ring::signature::{
     ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, RSA_PKCS1_SHA256, RsaKeyPair,
@@ -148,7 +149,7 @@ impl Provider {
         let (mood, asked) = (Arc::clone(&provider.mood), Arc::clone(&provider.asked));
         let discovery = move || {
             asked.fetch_add(1, Ordering::SeqCst);
-            let mood = mood.lock().unwrap().clone();
+            let mood = mood.lock().clone();
             let url = url.clone();
             let mut gate = gate.clone();
             async move {
@@ -157,7 +158,7 @@ impl Provider {
             }
         };
         let published = Arc::clone(&provider.keys);
-        let set = move || async move { Json(json!({ "keys": *published.lock().unwrap() })) };
+        let set = move || async move { Json(json!({ "keys": *published.lock() })) };
         let app = Router::new()
             .route("/.well-known/openid-configuration", get(discovery))
             .route("/keys", get(set));
@@ -178,7 +179,7 @@ impl Provider {
     }
 
     fn becomes(&self, mood: ProviderBehaviour) {
-        *self.mood.lock().unwrap() = mood;
+        *self.mood.lock() = mood;
     }
 }
 
@@ -387,7 +388,7 @@ async fn an_issuer_that_gives_no_keys_is_away_and_says_why() {
         assert!(reason.contains(expected), "{mood:?}: {reason}");
     }
     provider.becomes(ProviderBehaviour::Well);
-    provider.keys.lock().unwrap().clear();
+    provider.keys.lock().clear();
     let reason = away(&provider).await;
     assert!(reason.ends_with("has no usable signing key"), "{reason}");
 }

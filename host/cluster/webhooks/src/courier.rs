@@ -7,12 +7,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use aureole_ledger::{Failure, Millis, PendingEvent, Settlement, TaskId, TenantId, WebhookId};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use thiserror::Error;
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
@@ -176,19 +177,19 @@ impl Dispatcher {
 
     /// Tries an event again now, whatever was met before.
     pub fn again(&self, webhook: WebhookId, task: TaskId) {
-        self.shared.journal().again(webhook, task);
+        self.shared.journal.lock().again(webhook, task);
         self.wake();
     }
 
     /// Tries everything that waits for a receiver now: it answers again.
     pub fn recovered(&self, webhook: WebhookId) {
-        self.shared.journal().recovered(webhook);
+        self.shared.journal.lock().recovered(webhook);
         self.wake();
     }
 
     /// What was attempted for an event that is still pending.
     pub fn progress(&self, webhook: WebhookId, task: TaskId) -> Option<Progress> {
-        self.shared.journal().progress(webhook, task)
+        self.shared.journal.lock().progress(webhook, task)
     }
 
     /// Delivers until told to stop; attempts in the air are dropped then, their events stay pending.
@@ -211,10 +212,10 @@ impl Dispatcher {
         let now = Instant::now();
         let mut next = now.checked_add(ROUND).unwrap_or(now);
         let Some(mut endpoints) = shared.outbox.pending() else {
-            shared.journal().clear();
+            shared.journal.lock().clear();
             return next;
         };
-        shared.journal().keep(now, |webhook| {
+        shared.journal.lock().keep(now, |webhook| {
             endpoints.iter().any(|at| at.webhook == *webhook)
         });
         in_flight.turn = in_flight.turn.wrapping_add(1);
@@ -242,7 +243,7 @@ impl Dispatcher {
                     break;
                 }
                 let (due, failing) = {
-                    let journal = shared.journal();
+                    let journal = shared.journal.lock();
                     let due = journal.due(endpoint.webhook, event.task);
                     (due, journal.is_failing(endpoint.webhook))
                 };
@@ -272,7 +273,7 @@ impl Dispatcher {
         if u128::from(today.saturating_sub(event.since)) < give_up.as_millis() {
             return false;
         }
-        let journal = self.shared.journal();
+        let journal = self.shared.journal.lock();
         let since = journal.failing_since(endpoint.webhook, event.task);
         endpoint.disabled || since.is_some_and(|since| since.elapsed() >= give_up.min(TRIED_MIN))
     }
@@ -292,10 +293,6 @@ impl Shared {
         self.trials.take(tenant).ok_or(Denied::Busy {
             max: TRIALS_MAX as u64,
         })
-    }
-
-    fn journal(&self) -> MutexGuard<'_, Journal> {
-        self.journal.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn deliver(&self, sender: &Sender, webhook: WebhookId, task: TaskId, url: &str) {
@@ -355,7 +352,7 @@ impl Shared {
         match settled.await {
             Ok(()) => {
                 tracing::debug!(%webhook, %task, status, "an event was delivered");
-                self.journal().delivered(webhook, task);
+                self.journal.lock().delivered(webhook, task);
             }
             // The receiver will have it twice, under one id.
             Err(reason) => {
@@ -380,13 +377,14 @@ impl Shared {
             took_ms,
             failure,
         };
-        self.journal()
+        self.journal
+            .lock()
             .failed(webhook, task, attempt, retry_after, &self.schedule);
     }
 
     async fn give_up(&self, webhook: WebhookId, task: TaskId, met: Option<Failure>) {
         let (attempts, failure) = {
-            let journal = self.journal();
+            let journal = self.journal.lock();
             let last = journal
                 .progress(webhook, task)
                 .map(|known| known.last.failure);
@@ -407,7 +405,7 @@ impl Shared {
         {
             Ok(()) => {
                 tracing::warn!(%webhook, %task, ?failure, attempts, "gave up on a webhook event");
-                self.journal().forget(webhook, task);
+                self.journal.lock().forget(webhook, task);
             }
             Err(reason) => {
                 tracing::warn!(%webhook, %task, reason,
@@ -419,7 +417,7 @@ impl Shared {
     }
 
     fn attempts(&self, webhook: WebhookId, task: TaskId) -> u32 {
-        let known = self.journal().progress(webhook, task);
+        let known = self.journal.lock().progress(webhook, task);
         known.map_or(0, |known| known.attempts)
     }
 }

@@ -1,9 +1,10 @@
 //! A concurrency limit that tenants share. A tenant gets a permit only while it holds fewer than are
 //! free, so its silent receivers and name servers never take all of them.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aureole_ledger::TenantId;
+use parking_lot::Mutex;
 
 /// The tenant of each permit that is held; clones share them.
 #[derive(Clone, Debug)]
@@ -28,7 +29,7 @@ impl Permits {
     }
 
     pub(crate) fn take(&self, tenant: &TenantId) -> Option<Permit> {
-        let mut holders = self.holders();
+        let mut holders = self.holders.lock();
         let held = holders.iter().filter(|holder| *holder == tenant).count();
         if held >= self.max.saturating_sub(holders.len()) {
             return None;
@@ -39,15 +40,11 @@ impl Permits {
             tenant: tenant.clone(),
         })
     }
-
-    fn holders(&self) -> MutexGuard<'_, Vec<TenantId>> {
-        self.holders.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        let mut holders = self.permits.holders();
+        let mut holders = self.permits.holders.lock();
         if let Some(index) = holders.iter().position(|holder| *holder == self.tenant) {
             holders.swap_remove(index);
         }

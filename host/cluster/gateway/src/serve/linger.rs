@@ -7,11 +7,12 @@
 use std::{
     io,
     pin::Pin,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     task::{Context, Poll},
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use tokio::{
     io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, ReadBuf},
     net::TcpStream,
@@ -32,7 +33,8 @@ pub(super) async fn linger(mut stream: TcpStream) {
     let _peer_may_be_gone = timeout(LINGER, read_out).await;
 }
 
-/// A stream that can be recovered after hyper has dropped it.
+/// A stream that can be recovered after hyper has dropped it. Its lock never blocks: the [`StreamHandle`] uses the
+/// stream only after this is dropped.
 #[derive(Debug)]
 pub(super) struct RecoverableStream(Arc<Mutex<TcpStream>>);
 
@@ -47,11 +49,6 @@ impl RecoverableStream {
         let shared = Arc::new(Mutex::new(stream));
         (Self(Arc::clone(&shared)), StreamHandle(shared))
     }
-
-    /// Never blocks: the [`StreamHandle`] uses the stream only after this is dropped.
-    fn lock(&self) -> MutexGuard<'_, TcpStream> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl AsyncRead for RecoverableStream {
@@ -60,7 +57,7 @@ impl AsyncRead for RecoverableStream {
         cx: &mut Context<'_>,
         buf: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        Pin::new(&mut *self.lock()).poll_read(cx, buf)
+        Pin::new(&mut *self.0.lock()).poll_read(cx, buf)
     }
 }
 
@@ -70,7 +67,7 @@ impl AsyncWrite for RecoverableStream {
         cx: &mut Context<'_>,
         buf: &[u8],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut *self.lock()).poll_write(cx, buf)
+        Pin::new(&mut *self.0.lock()).poll_write(cx, buf)
     }
 
     fn poll_write_vectored(
@@ -78,19 +75,19 @@ impl AsyncWrite for RecoverableStream {
         cx: &mut Context<'_>,
         bufs: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut *self.lock()).poll_write_vectored(cx, bufs)
+        Pin::new(&mut *self.0.lock()).poll_write_vectored(cx, bufs)
     }
 
     fn is_write_vectored(&self) -> bool {
-        self.lock().is_write_vectored()
+        self.0.lock().is_write_vectored()
     }
 
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut *self.lock()).poll_flush(cx)
+        Pin::new(&mut *self.0.lock()).poll_flush(cx)
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut *self.lock()).poll_shutdown(cx)
+        Pin::new(&mut *self.0.lock()).poll_shutdown(cx)
     }
 }
 
@@ -100,6 +97,6 @@ impl StreamHandle {
     /// The stream, unless it is still in use.
     pub(super) fn take_back(self) -> Option<TcpStream> {
         let stream = Arc::into_inner(self.0)?;
-        Some(stream.into_inner().unwrap_or_else(PoisonError::into_inner))
+        Some(stream.into_inner())
     }
 }

@@ -1,15 +1,13 @@
 //! The routes of Midnight's proof server.
 
-use std::{
-    path::Path,
-    sync::{Arc, Mutex},
-};
+use std::{path::Path, sync::Arc};
 
 use async_trait::async_trait;
 use aureole_client::rest::{Task, TaskState};
 use aureole_gateway::{Config, Midnight, MidnightNode};
 use aureole_verbs::{SubmitTask, Target};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::{io::AsyncWriteExt as _, net::TcpStream, sync::watch};
 use tokio_util::task::TaskTracker;
@@ -32,7 +30,7 @@ impl MidnightNode for CompleteNode {
     async fn fetch_circuit(&self, _: &str) {}
 
     async fn fetch_params(&self, k: u8) -> bool {
-        self.0.lock().unwrap().push(k);
+        self.0.lock().push(k);
         true
     }
 
@@ -268,7 +266,7 @@ async fn the_parameters_that_a_verifying_key_names_are_fetched_before_its_task()
     )
     .await;
     end(&server, done).await;
-    assert_eq!(*node.0.lock().unwrap(), [18]);
+    assert_eq!(*node.0.lock(), [18]);
 }
 
 #[tokio::test]

@@ -1,12 +1,10 @@
 //! Uploading, listing, showing and retiring plugins, and registering circuits, by the client.
 
-use std::{
-    sync::{Arc, Mutex},
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use aureole_client::rest::{CircuitRequest, PluginState};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use serde_json::json;
 
 use crate::{
@@ -48,13 +46,13 @@ async fn an_upload_tells_its_progress_to_the_last_byte() {
     let seen = Arc::new(Mutex::new(Vec::new()));
     let keep = Arc::clone(&seen);
     let component = Bytes::from(vec![b'x'; 200_000]);
-    let note = move |sent, total| keep.lock().unwrap().push((sent, total));
+    let note = move |sent, total| keep.lock().push((sent, total));
     server
         .client
         .upload_plugin(component, LONG, note)
         .await
         .unwrap();
-    let seen = seen.lock().unwrap();
+    let seen = seen.lock();
     assert!(seen.len() > 2 && seen.is_sorted());
     assert_eq!(seen.last(), Some(&(200_000, 200_000)));
 }

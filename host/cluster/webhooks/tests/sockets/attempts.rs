@@ -84,9 +84,9 @@ async fn a_redirect_is_an_answer_and_is_not_followed() {
 #[tokio::test]
 async fn an_endless_response_body_is_abandoned() {
     let (told, left) = oneshot::channel();
-    let told = std::sync::Mutex::new(Some(told));
+    let told = parking_lot::Mutex::new(Some(told));
     let receiver = Receiver::new(move |mut stream, _| {
-        let told = told.lock().unwrap().take();
+        let told = told.lock().take();
         async move {
             let head = b"HTTP/1.1 200 OK\r\ncontent-length: 1099511627776\r\n\r\n";
             stream.write_all(head).await.unwrap();
@@ -127,9 +127,9 @@ async fn a_response_that_is_not_http_fails_the_attempt() {
 #[tokio::test]
 async fn a_receiver_that_never_answers_costs_the_limit_and_loses_its_connection() {
     let (told, left) = oneshot::channel();
-    let told = std::sync::Mutex::new(Some(told));
+    let told = parking_lot::Mutex::new(Some(told));
     let receiver = Receiver::new(move |mut stream, _| {
-        let told = told.lock().unwrap().take();
+        let told = told.lock().take();
         async move {
             let mut rest = [0];
             let _ = tokio::io::AsyncReadExt::read(&mut stream, &mut rest).await;
@@ -182,7 +182,7 @@ async fn a_name_that_leads_inside_after_it_was_checked_is_not_connected_to() {
     assert_eq!(error.failure(), Failure::Denied);
     assert_eq!(receiver.connections(), 0);
     assert_eq!(
-        *resolver.asked.lock().unwrap(),
+        *resolver.asked.lock(),
         ["rebound.example", "rebound.example"],
         "once a look"
     );
@@ -198,7 +198,7 @@ async fn a_host_is_resolved_once_for_each_attempt() {
     assert_eq!(sender.send(&url, &notification()).await.unwrap(), 204);
     let got = receiver.until(|got| got.len() == 1).await.remove(0);
     assert!(got.fields["host"].starts_with("hooks.internal:"));
-    assert_eq!(resolver.asked.lock().unwrap().len(), 1);
+    assert_eq!(resolver.asked.lock().len(), 1);
 }
 
 #[tokio::test]

@@ -126,7 +126,7 @@ async fn events_older_than_the_retry_period_are_still_tried_after_an_outage() {
         (webhook(2), late.url(), tasks(50, 12)),
     ]);
     // Everything was off for three times as long, or the clock was set.
-    *shelf.ahead.lock().unwrap() = 1_800_000;
+    *shelf.ahead.lock() = 1_800_000;
     let _round = round(&shelf, rules(&[&good, &late]), NEVER);
     let settled = shelf.until(|settled| settled.len() == 24).await;
     let delivered = Settlement::Delivered { status: 204 };
@@ -210,7 +210,7 @@ async fn a_receiver_is_left_alone_for_as_long_as_it_asks() {
 async fn an_event_for_a_receiver_that_is_gone_and_cannot_be_disabled_is_given_up() {
     let gone = Receiver::answering("HTTP/1.1 410 Gone\r\ncontent-length: 0\r\n\r\n").await;
     let shelf = MemoryOutbox::new(vec![(webhook(1), gone.url(), tasks(1, 1))]);
-    *shelf.lose.lock().unwrap() = 1;
+    *shelf.lose.lock() = 1;
     let _round = round(&shelf, rules(&[&gone]), NEVER);
     let settled = shelf.until(|settled| settled.len() == 1).await;
     let failure = Failure::Status(410);
@@ -222,7 +222,7 @@ async fn an_event_for_a_receiver_that_is_gone_and_cannot_be_disabled_is_given_up
 async fn an_unrecorded_delivery_is_repeated_with_the_same_id() {
     let good = Receiver::good().await;
     let shelf = MemoryOutbox::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
-    *shelf.lose.lock().unwrap() = 2;
+    *shelf.lose.lock() = 2;
     let _round = round(&shelf, rules(&[&good]), NEVER);
     shelf.until(|settled| settled.len() == 1).await;
     let got = good.until(|got| got.len() == 3).await;
@@ -233,7 +233,7 @@ async fn an_unrecorded_delivery_is_repeated_with_the_same_id() {
 async fn an_event_without_a_task_is_given_up_unsent() {
     let good = Receiver::good().await;
     let shelf = MemoryOutbox::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
-    shelf.forgotten.lock().unwrap().push(task(1));
+    shelf.forgotten.lock().push(task(1));
     let _round = round(&shelf, rules(&[&good]), NEVER);
     let settled = shelf.until(|settled| settled.len() == 1).await;
     let failure = Failure::Forgotten;
@@ -246,7 +246,7 @@ async fn a_signature_uses_the_wall_clock_and_not_the_ledgers_time() {
     let good = Receiver::good().await;
     let shelf = MemoryOutbox::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
     // More than the five minutes that receivers bear with.
-    *shelf.ahead.lock().unwrap() = 400_000;
+    *shelf.ahead.lock() = 400_000;
     let _round = round(&shelf, rules(&[&good]), NEVER);
     let got = good.until(|got| got.len() == 1).await.remove(0);
     let signed: u64 = got.fields["webhook-timestamp"].parse().unwrap();
@@ -259,13 +259,13 @@ async fn a_signature_uses_the_wall_clock_and_not_the_ledgers_time() {
 async fn only_the_leader_delivers() {
     let good = Receiver::good().await;
     let shelf = MemoryOutbox::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
-    *shelf.leads.lock().unwrap() = false;
+    *shelf.leads.lock() = false;
     let round = round(&shelf, rules(&[&good]), NEVER);
     // It has looked at least once more when it is asked again.
     round.dispatcher.wake();
     tokio::task::yield_now().await;
     assert_eq!(good.connections(), 0);
-    *shelf.leads.lock().unwrap() = true;
+    *shelf.leads.lock() = true;
     round.dispatcher.wake();
     good.until(|got| got.len() == 1).await;
 }

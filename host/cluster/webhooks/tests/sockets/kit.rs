@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::future::Future;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
@@ -13,6 +13,7 @@ use aureole_webhooks::{
     Dispatcher, Endpoint, Outbox, Payload, PayloadError, Resolve, ResolveError, Rules, Schedule,
     Sender, SigningKey, verify,
 };
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -119,7 +120,7 @@ impl Receiver {
                         all.push(got);
                         turn = u32::try_from(all.len()).unwrap();
                     });
-                    let answering = (answer.lock().unwrap())(stream, turn);
+                    let answering = (answer.lock())(stream, turn);
                     answering.await;
                 });
             }
@@ -193,8 +194,8 @@ impl ScriptedResolver {
 #[async_trait]
 impl Resolve for ScriptedResolver {
     async fn resolve(&self, _: &TenantId, name: &str, _: u16) -> Result<Vec<IpAddr>, ResolveError> {
-        self.asked.lock().unwrap().push(name.to_owned());
-        let mut answers = self.answers.lock().unwrap();
+        self.asked.lock().push(name.to_owned());
+        let mut answers = self.answers.lock();
         let answer = match answers.len() {
             0 => return Err(io::Error::other("no such name").into()),
             1 => answers[0].clone(),
@@ -256,7 +257,7 @@ impl MemoryOutbox {
 
     /// Fails as often as it is to.
     fn may_write(&self) -> Result<(), String> {
-        let mut lose = self.lose.lock().unwrap();
+        let mut lose = self.lose.lock();
         if *lose > 0 {
             *lose -= 1;
             return Err("no leader".to_owned());
@@ -265,7 +266,7 @@ impl MemoryOutbox {
     }
 
     pub(crate) fn set_disabled(&self, webhook: WebhookId, disabled: bool) {
-        for endpoint in &mut *self.endpoints.lock().unwrap() {
+        for endpoint in &mut *self.endpoints.lock() {
             if endpoint.webhook == webhook {
                 endpoint.disabled = disabled;
             }
@@ -275,7 +276,7 @@ impl MemoryOutbox {
     /// Adds the end of a task.
     pub(crate) fn add(&self, webhook: WebhookId, task: TaskId) {
         let since = millis();
-        for endpoint in &mut *self.endpoints.lock().unwrap() {
+        for endpoint in &mut *self.endpoints.lock() {
             if endpoint.webhook == webhook {
                 endpoint.events.push(PendingEvent { task, since });
             }
@@ -283,7 +284,7 @@ impl MemoryOutbox {
     }
 
     pub(crate) fn is_disabled(&self, webhook: WebhookId) -> bool {
-        let endpoints = self.endpoints.lock().unwrap();
+        let endpoints = self.endpoints.lock();
         endpoints
             .iter()
             .any(|at| at.webhook == webhook && at.disabled)
@@ -308,14 +309,11 @@ pub(crate) fn millis() -> Millis {
 #[async_trait]
 impl Outbox for MemoryOutbox {
     fn pending(&self) -> Option<Vec<Endpoint>> {
-        self.leads
-            .lock()
-            .unwrap()
-            .then(|| self.endpoints.lock().unwrap().clone())
+        self.leads.lock().then(|| self.endpoints.lock().clone())
     }
 
     async fn payload(&self, webhook: WebhookId, task: TaskId) -> Result<Payload, PayloadError> {
-        if self.forgotten.lock().unwrap().contains(&task) {
+        if self.forgotten.lock().contains(&task) {
             return Err(PayloadError::Forgotten);
         }
         Ok(Payload {
@@ -339,7 +337,7 @@ impl Outbox for MemoryOutbox {
         attempts: u32,
     ) -> Result<(), String> {
         self.may_write()?;
-        for endpoint in &mut *self.endpoints.lock().unwrap() {
+        for endpoint in &mut *self.endpoints.lock() {
             if endpoint.webhook == webhook {
                 endpoint.events.retain(|event| event.task != task);
             }
@@ -350,7 +348,7 @@ impl Outbox for MemoryOutbox {
     }
 
     fn now(&self) -> Millis {
-        millis() + *self.ahead.lock().unwrap()
+        millis() + *self.ahead.lock()
     }
 }
 
