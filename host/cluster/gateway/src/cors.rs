@@ -1,13 +1,18 @@
 //! CORS: which web pages of other origins may read the answers.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use axum::{
     extract::{Request, State},
-    http::{HeaderMap, HeaderValue, Method, header},
+    http::{HeaderMap, HeaderName, HeaderValue, Method, header},
     middleware::Next,
-    response::{IntoResponse as _, Response},
+    response::Response,
 };
+use tower::{Layer as _, ServiceExt as _};
+use tower_http::cors::{AllowOrigin, Any, CorsLayer};
+
+/// How long a browser may reuse the answer to a preflight request.
+const PREFLIGHT_AGE: Duration = Duration::from_secs(3600);
 
 /// Lets the pages of allowed origins read the answers. Cookies stay out, so a page cannot borrow a user's session with
 /// a proxy.
@@ -16,35 +21,28 @@ pub(crate) async fn run(
     request: Request,
     next: Next,
 ) -> Response {
-    let any = HeaderValue::from_static("*");
-    let allowed = match origins.iter().any(|origin| origin == "*") {
-        true => Some(any.clone()),
-        false => request.headers().get(header::ORIGIN).cloned(),
-    };
-    let allowed = allowed.filter(|_| is_allowed(&origins, request.headers()));
-    let mut response = if request.method() == Method::OPTIONS && allowed.is_some() {
-        let preflight = [
-            (
-                header::ACCESS_CONTROL_ALLOW_METHODS,
-                "GET, POST, PUT, DELETE",
-            ),
-            // The wildcard does not cover `authorization`.
-            (
-                header::ACCESS_CONTROL_ALLOW_HEADERS,
-                "*, authorization, content-type",
-            ),
-            (header::ACCESS_CONTROL_MAX_AGE, "3600"),
-        ];
-        preflight.into_response()
+    let headers = request.headers();
+    let allowed = if origins.iter().any(|origin| origin == "*") {
+        AllowOrigin::any()
+    } else if headers.contains_key(header::ORIGIN) && is_allowed(&origins, headers) {
+        AllowOrigin::mirror_request()
     } else {
-        next.run(request).await
+        // `CorsLayer` answers every preflight request with 200, so it would hide the reason for a refusal.
+        let mut response = next.run(request).await;
+        let vary = HeaderValue::from_static("origin");
+        response.headers_mut().append(header::VARY, vary);
+        return response;
     };
-    let headers = response.headers_mut();
-    headers.append(header::VARY, HeaderValue::from_static("origin"));
-    if let Some(origin) = allowed {
-        headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
-        headers.insert(header::ACCESS_CONTROL_EXPOSE_HEADERS, any);
-    }
+    // The wildcard does not cover `authorization`.
+    let names = ["*", "authorization", "content-type"].map(HeaderName::from_static);
+    let cors = CorsLayer::new()
+        .allow_origin(allowed)
+        .allow_methods([Method::GET, Method::POST, Method::PUT, Method::DELETE])
+        .allow_headers(names)
+        .expose_headers(Any)
+        .max_age(PREFLIGHT_AGE)
+        .vary([header::ORIGIN]);
+    let Ok(response) = cors.layer(next).oneshot(request).await;
     response
 }
 
