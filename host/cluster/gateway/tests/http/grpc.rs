@@ -255,10 +255,9 @@ async fn a_large_circuit_is_joined_from_the_leaders_parts_over_rest_and_grpc() {
     // The last part is empty in the first case.
     for rest in [0, 5] {
         let whole = [vec![1_u8; part], vec![2; part], vec![3; rest]].concat();
-        server.house.change(|facts| {
-            facts.circuit_bytes = Some(whole.clone().into());
-            facts.sends_parts = true;
-        });
+        server
+            .house
+            .change(|facts| facts.circuit_bytes = Some(whole.clone().into()));
         assert!(server.client.circuit_ir(CIRCUIT).await.unwrap() == whole);
 
         let download = v1::DownloadCircuitRequest {
