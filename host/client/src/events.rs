@@ -3,25 +3,23 @@
 use std::time::Duration;
 
 use aureole_api::{Problem, rest::TaskEvent};
+use bytes::Bytes;
+use futures::{
+    Stream, StreamExt as _,
+    stream::{self, BoxStream},
+};
 use reqwest::{Method, Response, header};
+use sse_stream::Sse;
 use tokio::time::timeout;
 
-use crate::{
-    Client, Error,
-    client::path,
-    sse::{Parser, ServerEvent},
-};
+use crate::{Client, Error, client::path, sse};
 
 /// The header with the last event's id, for reconnecting.
 const LAST_EVENT_ID: &str = "last-event-id";
 
 /// An open stream.
-#[derive(Debug)]
 pub(crate) struct Events {
-    response: Response,
-    parser: Parser,
-    /// How long the stream may be silent. The node sends a sign of life every ten seconds.
-    silence: Duration,
+    events: BoxStream<'static, Result<Sse, Error>>,
     url: String,
 }
 
@@ -54,11 +52,11 @@ impl Events {
             request = request.header(LAST_EVENT_ID, last);
         }
         let opened = http.open(request, "text/event-stream").await?;
-        Ok(opened.map(|response| Self {
-            response,
-            parser: Parser::default(),
-            silence: http.patience(),
-            url: http.base().to_string(),
+        Ok(opened.map(|response| {
+            let url = http.base().to_string();
+            let chunks = chunks(response, http.patience(), url.clone());
+            let events = sse::events(chunks, url.clone()).boxed();
+            Self { events, url }
         }))
     }
 
@@ -72,39 +70,31 @@ impl Events {
     /// # Cancel safety
     /// Cancel safe.
     pub(crate) async fn next(&mut self) -> Result<StreamMessage, Error> {
-        loop {
-            while let Some(told) = self.parser.next()? {
-                if let Some(message) = self.read(told)? {
-                    return Ok(message);
-                }
-            }
-            let silent = |_| Error::Timeout {
-                url: self.url.clone(),
-                seconds: self.silence.as_secs(),
-            };
-            match timeout(self.silence, self.response.chunk()).await {
-                Ok(Ok(Some(bytes))) => self.parser.push(&bytes),
-                // An interrupted and an ended stream are treated the same: the caller reconnects.
-                Ok(Ok(None) | Err(_)) => return Ok(StreamMessage::Closed),
-                Err(elapsed) => return Err(silent(elapsed)),
+        while let Some(event) = self.events.next().await {
+            if let Some(message) = self.read(event?)? {
+                return Ok(message);
             }
         }
+        Ok(StreamMessage::Closed)
     }
 
     /// Interprets an event; `None` if this version does not know its type.
-    fn read(&self, told: ServerEvent) -> Result<Option<StreamMessage>, Error> {
+    fn read(&self, event: Sse) -> Result<Option<StreamMessage>, Error> {
         let foreign = |error: serde_json::Error| Error::Foreign {
             url: self.url.clone(),
             status: 200,
             reason: error.to_string(),
         };
-        Ok(match told.kind.as_str() {
+        let (Some(kind), Some(data)) = (event.event, event.data) else {
+            return Ok(None);
+        };
+        Ok(match kind.as_str() {
             "task" => {
-                let event = serde_json::from_str(&told.data).map_err(foreign)?;
-                Some(StreamMessage::Progress(told.id, Box::new(event)))
+                let progress = serde_json::from_str(&data).map_err(foreign)?;
+                Some(StreamMessage::Progress(event.id, Box::new(progress)))
             }
             "problem" => {
-                let problem: Problem = serde_json::from_str(&told.data).map_err(foreign)?;
+                let problem: Problem = serde_json::from_str(&data).map_err(foreign)?;
                 return Err(Error::Problem {
                     problem,
                     retry_after: None,
@@ -115,4 +105,20 @@ impl Events {
             _ => None,
         })
     }
+}
+
+/// A response's body, which may be silent for `silence`. The node sends a sign of life every ten seconds.
+fn chunks(
+    response: Response,
+    silence: Duration,
+    url: String,
+) -> impl Stream<Item = Result<Bytes, Error>> {
+    stream::try_unfold((response, url), move |(mut response, url)| async move {
+        let Ok(chunk) = timeout(silence, response.chunk()).await else {
+            let seconds = silence.as_secs();
+            return Err(Error::Timeout { url, seconds });
+        };
+        // An interrupted and an ended stream are treated the same: the caller reconnects.
+        Ok(chunk.ok().flatten().map(|bytes| (bytes, (response, url))))
+    })
 }

@@ -1,156 +1,105 @@
-//! Splits a stream of text into server-sent events. [`crate::events`] does the I/O.
-//!
-//! Nodes end lines with a line feed, with or without a carriage return before it.
+//! Splits a stream of bytes into server-sent events of a bounded size.
+
+use bytes::Bytes;
+use futures::{Stream, StreamExt as _, TryStreamExt as _};
+use sse_stream::{Sse, SseByteStream};
 
 use crate::Error;
 
 /// The limit for the bytes of one event. The largest that a node sends, the end of a failed task,
 /// has a few kilobytes.
-pub(crate) const EVENT_MAX: usize = 256 * 1024;
+const EVENT_MAX: u64 = 256 * 1024;
 
-/// One event.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct ServerEvent {
-    /// Its id. A client that reconnects sends the last one it has received.
-    pub(crate) id: Option<String>,
-    /// Its type.
-    pub(crate) kind: String,
-    /// Its data.
-    pub(crate) data: String,
+/// Counts the bytes since the last empty line, because `sse-stream` buffers an event of any size.
+#[derive(Default)]
+struct EventSize {
+    bytes: u64,
+    is_line_empty: bool,
 }
 
-/// Splits a stream into events.
-#[derive(Debug, Default)]
-pub(crate) struct Parser {
-    /// Received bytes that are not processed yet.
-    unread: Vec<u8>,
-    /// Bytes of `unread` that are known to hold no line feed.
-    searched: usize,
-    /// The event whose end has not come.
-    begun: ServerEvent,
+/// The events in `chunks`, which come from `url`. An error is the last item.
+pub(crate) fn events(
+    chunks: impl Stream<Item = Result<Bytes, Error>>,
+    url: String,
+) -> impl Stream<Item = Result<Sse, Error>> {
+    let mut size = EventSize::default();
+    let bounded = chunks.map(move |chunk| size.add(chunk?));
+    SseByteStream::new(bounded).map_err(move |error| {
+        let reason = error.to_string();
+        if let sse_stream::Error::Body(cause) = error
+            && let Ok(own) = cause.downcast::<Error>()
+        {
+            return *own;
+        }
+        Error::Foreign {
+            url: url.clone(),
+            status: 200,
+            reason,
+        }
+    })
 }
 
-// === impl Parser ===
+// === impl EventSize ===
 
-impl Parser {
-    /// Takes the next bytes.
-    pub(crate) fn push(&mut self, bytes: &[u8]) {
-        self.unread.extend_from_slice(bytes);
-    }
-
-    /// The next whole event; `None` until more bytes have come.
-    ///
-    /// # Errors
-    /// [`Error::TooLarge`] when an event does not end within [`EVENT_MAX`].
-    pub(crate) fn next(&mut self) -> Result<Option<ServerEvent>, Error> {
-        while let Some(line) = self.line() {
-            if !line.is_empty() {
-                self.read(&line);
-            } else if !self.begun.data.is_empty() {
-                return Ok(Some(std::mem::take(&mut self.begun)));
-            } else {
-                self.begun = ServerEvent::default();
+impl EventSize {
+    fn add(&mut self, chunk: Bytes) -> Result<Bytes, Error> {
+        for byte in &chunk {
+            self.bytes += 1;
+            match byte {
+                b'\n' if self.is_line_empty => self.bytes = 0,
+                b'\n' => self.is_line_empty = true,
+                b'\r' => {}
+                _ => self.is_line_empty = false,
             }
-            self.check()?;
-        }
-        self.check()?;
-        Ok(None)
-    }
-
-    fn check(&self) -> Result<(), Error> {
-        let bytes = self.searched.max(self.begun.data.len());
-        if bytes <= EVENT_MAX {
-            return Ok(());
-        }
-        Err(Error::TooLarge {
-            max: EVENT_MAX as u64,
-        })
-    }
-
-    fn line(&mut self) -> Option<String> {
-        let mut rest = self.unread.iter().skip(self.searched);
-        let Some(end) = rest.position(|byte| *byte == b'\n') else {
-            self.searched = self.unread.len();
-            return None;
-        };
-        let mut line: Vec<u8> = self.unread.drain(..=self.searched + end).collect();
-        self.searched = 0;
-        line.pop();
-        if line.last() == Some(&b'\r') {
-            line.pop();
-        }
-        Some(String::from_utf8_lossy(&line).into_owned())
-    }
-
-    fn read(&mut self, line: &str) {
-        let (field, value) = line.split_once(':').unwrap_or((line, ""));
-        let value = value.strip_prefix(' ').unwrap_or(value);
-        match field {
-            "id" => self.begun.id = Some(value.to_owned()),
-            "event" => value.clone_into(&mut self.begun.kind),
-            "data" => {
-                if !self.begun.data.is_empty() {
-                    self.begun.data.push('\n');
-                }
-                self.begun.data.push_str(value);
+            if self.bytes > EVENT_MAX {
+                return Err(Error::TooLarge { max: EVENT_MAX });
             }
-            // A comment, which has no field, and what this reader does not know.
-            _ => {}
         }
+        Ok(chunk)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    //! Tests of streams split at every position.
+    use futures::stream;
 
-    use super::{EVENT_MAX, Parser, ServerEvent};
+    use super::*;
 
-    fn told(id: &str, kind: &str, data: &str) -> ServerEvent {
-        ServerEvent {
-            id: (!id.is_empty()).then(|| id.to_owned()),
-            kind: kind.to_owned(),
-            data: data.to_owned(),
-        }
+    /// The result of each event, if the text arrives in chunks of this size.
+    async fn read(text: &[u8], chunk_bytes: usize) -> Vec<Result<Sse, Error>> {
+        let chunks = text.chunks(chunk_bytes).map(Bytes::copy_from_slice);
+        let chunks = stream::iter(chunks.map(Ok));
+        events(chunks, String::new()).collect().await
     }
 
-    fn all(parser: &mut Parser) -> Vec<ServerEvent> {
-        std::iter::from_fn(|| parser.next().ok().flatten()).collect()
-    }
-
-    #[test]
-    fn a_stream_cut_anywhere_gives_the_same_events() {
-        let text = ": alive\n\nid: 1\nevent: task\ndata: {\"a\":1}\n\nevent: none\n\n\
-                    event:stopping\r\ndata:{}\r\n\r\nnovel: x\ndata: a\ndata: b\n\ndata: cut";
-        let expected = [
-            told("1", "task", "{\"a\":1}"),
-            told("", "stopping", "{}"),
-            told("", "", "a\nb"),
-        ];
-        for at in 0..text.len() {
-            let (head, tail) = text.as_bytes().split_at(at);
-            let mut parser = Parser::default();
-            parser.push(head);
-            let mut found = all(&mut parser);
-            parser.push(tail);
-            found.extend(all(&mut parser));
-            assert_eq!(found, expected, "cut at {at}");
-        }
-    }
-
-    #[test]
-    fn an_event_without_an_end_is_refused() {
-        for text in ["x".repeat(1024), format!("data: {}\n", "x".repeat(1024))] {
-            let mut parser = Parser::default();
-            let lines = EVENT_MAX / text.len();
-            for _ in 0..lines {
-                parser.push(text.as_bytes());
-                assert!(matches!(parser.next(), Ok(None)));
+    #[tokio::test]
+    async fn the_limit_holds_for_each_event_and_not_for_the_stream() {
+        let data = "x".repeat(1024);
+        for end in ["\n", "\r\n"] {
+            let text = format!(": alive{end}{end}data: {data}{end}{end}").repeat(300);
+            for chunk_bytes in [1, text.len()] {
+                let events = read(text.as_bytes(), chunk_bytes).await;
+                assert_eq!(events.len(), 300);
+                for event in events {
+                    assert_eq!(event.ok(), Some(Sse::default().data(&data)));
+                }
             }
-            parser.push(text.as_bytes());
-            parser.push(text.as_bytes());
-            let refused = parser.next().err().map(|error| error.to_string());
-            assert!(refused.is_some_and(|said| said.contains(&EVENT_MAX.to_string())));
         }
+    }
+
+    #[tokio::test]
+    async fn an_event_without_an_end_is_refused() {
+        for line in ["x".repeat(1024), format!("data: {}\r\n", "x".repeat(1024))] {
+            let events = read(line.repeat(300).as_bytes(), 1000).await;
+            let is_refused = matches!(events[..], [Err(Error::TooLarge { max: EVENT_MAX })]);
+            assert!(is_refused, "{events:?}");
+        }
+    }
+
+    #[tokio::test]
+    async fn an_event_that_is_not_utf8_does_not_come_from_a_node() {
+        let events = read(b"data: \xff\n\n", 1000).await;
+        let is_refused = matches!(events[..], [Err(Error::Foreign { .. })]);
+        assert!(is_refused, "{events:?}");
     }
 }

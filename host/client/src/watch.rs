@@ -26,7 +26,6 @@ use crate::{
 const AGAIN: Duration = Duration::from_secs(5);
 
 /// The state of following one task.
-#[derive(Debug)]
 struct Watch {
     client: Client,
     task: String,
@@ -44,12 +43,11 @@ struct Watch {
 }
 
 /// The source of updates.
-#[derive(Debug)]
 enum Source {
     /// Polling, until the event stream is tried again.
     Shut { until: Instant },
     /// An open event stream.
-    Open(Box<Events>),
+    Open(Events),
     /// Only polling: a proxy does not support event streams.
     Asked,
 }
@@ -169,7 +167,7 @@ impl Watch {
         match Events::open(&self.client, &self.task, self.heard.as_deref()).await {
             Ok(Some(events)) => {
                 self.failure = None;
-                self.source = Source::Open(Box::new(events));
+                self.source = Source::Open(events);
             }
             // The node thinks that all was heard, which it was not: a fresh look shows it.
             Ok(None) => {
