@@ -22,22 +22,6 @@ HERE = Path(__file__).resolve().parent
 COMMAND = "python3 host/client/generate.py"
 WIDTH = 110
 
-# The released clients call this schema by another name.
-RENAMED = {"WorkerInfo": "Worker"}
-
-# Programs were compiled against these TypeScript declarations, so they stay although the schemas differ.
-RELEASED_FIELDS = {
-    "CheckReport.failures": "failures: Failure[]",
-    "CheckReport.more": "more: number",
-    "Problem.detail": "detail?: string",
-    "Problem.title": "title?: string",
-    "Problem.type": "type?: string",
-    "Task.stage": "stage?: Stage | string",
-    "Task.timings_ms": "timings_ms?: Timings & Record<string, number>",
-    "TaskEvent.stage": "stage?: Stage | string",
-}
-RELEASED_OPEN = {"Circuit", "Explanation", "Failure", "Plugin", "Problem", "Task", "Usage"}
-
 # The field of each verdict that Python's `if` tests.
 TRUTH = {
     "CheckReport": "satisfied",
@@ -56,9 +40,7 @@ class Api:
     """The schemas of an OpenAPI document by name, and which of them are requests and responses."""
 
     def __init__(self, document: Schema) -> None:
-        self.schemas: dict[str, Schema] = {
-            RENAMED.get(name, name): schema for name, schema in document["components"]["schemas"].items()
-        }
+        self.schemas: dict[str, Schema] = dict(document["components"]["schemas"])
         operations = [operation for path in document["paths"].values() for operation in path.values()]
         self.responses = self._reached([operation["responses"] for operation in operations])
         self.requests = self._reached([operation.get("requestBody") for operation in operations])
@@ -69,7 +51,7 @@ class Api:
 
     def _reached(self, start: Any) -> set[str]:
         names: set[str] = set()
-        pending = list(references(start))
+        pending = references(start)
         while pending:
             name = pending.pop()
             if name not in names:
@@ -78,10 +60,9 @@ class Api:
         return names
 
 
-def references(value: Any) -> Iterator[str]:
+def references(value: Any) -> list[str]:
     """The names of the schemas that a part of the document refers to."""
-    for name in re.findall(r'"#/components/schemas/(\w+)"', json.dumps(value)):
-        yield RENAMED.get(name, name)
+    return re.findall(r'"#/components/schemas/(\w+)"', json.dumps(value))
 
 
 def query(operation: Schema, schemas: dict[str, Schema]) -> Schema:
@@ -173,23 +154,20 @@ def typescript(api: Api) -> str:
         request = name in api.requests and name not in api.responses
         forms = objects(schema)
         if len(forms) == 1:
-            lines += [f"export interface {name} {{", *typescript_fields(name, forms[0], request), "}"]
+            lines += [f"export interface {name} {{", *typescript_fields(forms[0], request), "}"]
         elif forms:
-            bodies = ["\n".join(["{", *typescript_fields(name, form, request), "}"]) for form in forms]
+            bodies = ["\n".join(["{", *typescript_fields(form, request), "}"]) for form in forms]
             lines.append(f"export type {name} = {' | '.join(bodies)};")
         else:
             lines.append(f"export type {name} = {typescript_type(schema, request)};")
     return "\n".join(lines) + "\n"
 
 
-def typescript_fields(owner: str, schema: Schema, request: bool) -> Iterator[str]:
+def typescript_fields(schema: Schema, request: bool) -> Iterator[str]:
     for name, field in schema["properties"].items():
         yield from typescript_comment(field, "  ")
         key = name if name.isidentifier() else json.dumps(name)
-        declared = f"{key}{'' if name in schema['required'] else '?'}: {typescript_type(field, request)}"
-        yield f"  {RELEASED_FIELDS.get(f'{owner}.{name}', declared)};"
-    if owner in RELEASED_OPEN:
-        yield "  [key: string]: unknown;"
+        yield f"  {key}{'' if name in schema['required'] else '?'}: {typescript_type(field, request)};"
 
 
 def typescript_type(schema: Schema, request: bool) -> str:

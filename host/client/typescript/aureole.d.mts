@@ -43,7 +43,7 @@ import type {
   VerifyingKeyList,
   Webhook,
   WebhookTest,
-  Worker,
+  WorkerInfo,
 } from "./types.mjs";
 
 export * from "./types.mjs";
@@ -190,7 +190,11 @@ export class Aureole {
   /** A task's `proof.calldata` is what to call this contract with. */
   contract(circuit: string | Circuit): Promise<Contract>;
   /** Checks whether an input satisfies a circuit, without creating a task. If it does, the report has its public inputs. */
-  check(circuit: string | Circuit, input: Sent, options?: { reveal?: boolean } & Abortable): Promise<CheckReport>;
+  check(
+    circuit: string | Circuit,
+    input: Sent,
+    options?: { reveal?: boolean } & Abortable,
+  ): Promise<CheckReport & Required<Pick<CheckReport, "failures" | "more">>>;
   circuitKey(circuit: string | Circuit): Promise<CircuitKey>;
   verifyingKeys(): Promise<VerifyingKeyList>;
   verifyingKey(name: string): Promise<VerifyingKey>;
@@ -303,9 +307,9 @@ export class Aureole {
   audit(page?: { before?: number; limit?: number }): Promise<AuditTrail>;
   /** The state of the cluster: queue, tenants, workers and coordinators. */
   overview(): Promise<Overview>;
-  workers(): Promise<Worker[]>;
+  workers(): Promise<WorkerInfo[]>;
   /** Lifts a worker's quarantine. */
-  trustWorker(worker: string): Promise<Worker[]>;
+  trustWorker(worker: string): Promise<WorkerInfo[]>;
   errors(): Promise<Code[]>;
   error(code: string): Promise<Code>;
   live(): Promise<boolean>;

@@ -161,9 +161,9 @@ export interface CheckReport {
   /** Stable code of the first failure: `witness.unsatisfied`, `witness.lookup`, `witness.shape`. */
   code?: string;
   /** The first sixteen failures. */
-  failures: Failure[];
+  failures?: Failure[];
   /** The number of further failures. */
-  more: number;
+  more?: number;
   /** The public inputs by name, as a task shows them. Only an input that satisfies the circuit has them. */
   public_inputs?: PublicInputs;
   /** Whether the input satisfies the circuit. */
@@ -226,7 +226,6 @@ export interface Circuit {
   state: CircuitState;
   /** A large circuit's verifying key in hex, if workers have stored it. `key_digest` covers it. */
   verifying_key?: string;
-  [key: string]: unknown;
 }
 
 /**
@@ -482,7 +481,6 @@ export interface Explanation {
   wait: Wait;
   /** The tenant's weight. The default is 100. */
   weight: number;
-  [key: string]: unknown;
 }
 
 /** A constraint, lookup or copy that fails on one or more rows. */
@@ -509,7 +507,6 @@ export interface Failure {
   row: number;
   /** The number of rows on which it fails. */
   rows: number;
-  [key: string]: unknown;
 }
 
 /** The result of verifying a proof file. */
@@ -713,7 +710,7 @@ export interface Overview {
   /** The tenants with the most unfinished tasks, largest first; at most 100. */
   tenants: TenantLoad[];
   /** The workers that are connected or in quarantine, by name. */
-  workers: Worker[];
+  workers: WorkerInfo[];
 }
 
 /** A plugin. Its description is available after the inspection. */
@@ -756,7 +753,6 @@ export interface Plugin {
   task?: string;
   /** Its version. */
   version?: string;
-  [key: string]: unknown;
 }
 
 /** All plugins by name and version, without schemas and warnings. */
@@ -821,7 +817,7 @@ export interface Problem {
   /** The stable code; `GET /api/v1/errors` lists all. */
   code: string;
   /** The details of this error. */
-  detail?: string;
+  detail: string;
   /** The constraints that the input does not satisfy. */
   failures?: Failure[];
   /** A JSON pointer to the wrong value in the body or the input. */
@@ -835,10 +831,9 @@ export interface Problem {
   /** The affected task. */
   task?: string;
   /** The error in one line. */
-  title?: string;
+  title: string;
   /** The path of the code's explanation. */
-  type?: string;
-  [key: string]: unknown;
+  type: string;
 }
 
 /** A proof with its public inputs. */
@@ -1021,7 +1016,7 @@ export interface Task {
   /** The proof's position in the log of proofs. */
   receipt?: TaskReceipt;
   /** Its current stage. */
-  stage?: Stage | string;
+  stage?: Stage;
   /** Its state. */
   state: TaskState;
   /** When it was submitted. */
@@ -1029,10 +1024,9 @@ export interface Task {
   /** The tenant that owns it. */
   tenant: string;
   /** The time of each stage. */
-  timings_ms?: Timings & Record<string, number>;
+  timings_ms?: Timings;
   /** For a proof of several inputs: one entry for each input, in order. */
   together?: ProvedInput[];
-  [key: string]: unknown;
 }
 
 /** The numbers of unfinished tasks. */
@@ -1054,7 +1048,7 @@ export interface TaskEvent {
   /** Why it failed. */
   error?: Problem;
   /** Its current stage. */
-  stage?: Stage | string;
+  stage?: Stage;
   /** The estimated time until it starts, in milliseconds. Missing if it cannot be estimated. */
   starts_in_ms?: number;
   /** Its state. */
@@ -1281,7 +1275,6 @@ export interface Usage {
   tasks: number;
   /** The tenant. */
   tenant: string;
-  [key: string]: unknown;
 }
 
 /** The result of a verification. */
@@ -1458,7 +1451,7 @@ export interface WebhookTest {
 }
 
 /** A worker that is connected or has delivered invalid proofs. */
-export interface Worker {
+export interface WorkerInfo {
   /** The backends that it proves with, while it is connected. */
   backends?: string[];
   /** The largest k of the ceremony's parameters that it gets for proofs on Ethereum. */
@@ -1494,5 +1487,5 @@ export interface Worker {
 /** The workers. */
 export interface WorkerList {
   /** The workers by name. */
-  workers: Worker[];
+  workers: WorkerInfo[];
 }

@@ -728,7 +728,7 @@ class Overview(Document):
     """The number of tenants."""
     tenants: list[TenantLoad]
     """The tenants with the most unfinished tasks, largest first; at most 100."""
-    workers: list[Worker]
+    workers: list[WorkerInfo]
     """The workers that are connected or in quarantine, by name."""
 
 
@@ -1432,7 +1432,7 @@ class WebhookTest(Document):
         return self.get("delivered") is True
 
 
-class Worker(Document):
+class WorkerInfo(Document):
     """A worker that is connected or has delivered invalid proofs."""
 
     backends: list[str]
@@ -1470,5 +1470,5 @@ class Worker(Document):
 class WorkerList(Document):
     """The workers."""
 
-    workers: list[Worker]
+    workers: list[WorkerInfo]
     """The workers by name."""

@@ -11,8 +11,7 @@ export class AureoleError extends Error {
    */
   constructor(message, { code, status, problem, retryAfter, cause } = {}) {
     super(message, cause === undefined ? undefined : { cause });
-    // Subclasses keep this name, because released programs may compare it.
-    this.name = "AureoleError";
+    this.name = new.target.name;
     this.code = code;
     this.status = status;
     this.problem = problem;
@@ -56,7 +55,6 @@ export class TaskFailed extends AureoleError {
     const problem = task.error;
     const message = `the task ${task.id} ended as ${task.state}: ${sentence(problem, "no reason is given")}`;
     super(message, { code: problem?.code, status: problem?.status, problem });
-    this.name = "TaskFailed";
     this.taskId = task.id;
     this.task = task;
   }

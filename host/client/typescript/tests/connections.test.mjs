@@ -70,7 +70,7 @@ test("a submission without an answer names its idempotency key", async (t) => {
   assert.equal(error.idempotencyKey, requests[0].headers["idempotency-key"]);
 });
 
-test("each status has its class, under the released name", async (t) => {
+test("each status has its class, and the error has the name of that class", async (t) => {
   for (const [status, kind] of Object.entries({
     200: aureole.BadResponse,
     302: aureole.BadResponse,
@@ -82,7 +82,7 @@ test("each status has its class, under the released name", async (t) => {
     507: aureole.ServerError,
   })) {
     const error = await (await client(t, response(status, "<html>"))).me().catch((error) => error);
-    assert.deepEqual([error.constructor, error.name], [kind, "AureoleError"]);
+    assert.deepEqual([error.constructor, error.name], [kind, kind.name]);
   }
 });
 

@@ -20,6 +20,8 @@ export async function use(input: Input): Promise<unknown[]> {
   await node.prove("merkle", input, { depth: 4 });
   // @ts-expect-error There is no such state.
   await node.tasks({ state: "finished" });
+  // @ts-expect-error A task has no such field.
+  task.tennant;
   return [explanation.estimate.duration_ms, tenant, proving, k];
 }
 

@@ -548,11 +548,11 @@ class AsyncAureole(AsyncRequests):
         """The state of the cluster: queue, tenants, workers and coordinators."""
         return await self._json(types.Overview, "GET", "/admin/overview")
 
-    async def workers(self) -> list[types.Worker]:
+    async def workers(self) -> list[types.WorkerInfo]:
         """The workers that are connected or have delivered invalid proofs."""
         return (await self._json(types.WorkerList, "GET", "/workers")).workers
 
-    async def trust_worker(self, worker: str) -> list[types.Worker]:
+    async def trust_worker(self, worker: str) -> list[types.WorkerInfo]:
         """Lifts a worker's quarantine."""
         return (
             await self._json(types.WorkerList, "DELETE", f"/workers/{segment(worker)}/quarantine")

@@ -549,11 +549,11 @@ class Aureole(Requests):
         """The state of the cluster: queue, tenants, workers and coordinators."""
         return self._json(types.Overview, "GET", "/admin/overview")
 
-    def workers(self) -> list[types.Worker]:
+    def workers(self) -> list[types.WorkerInfo]:
         """The workers that are connected or have delivered invalid proofs."""
         return (self._json(types.WorkerList, "GET", "/workers")).workers
 
-    def trust_worker(self, worker: str) -> list[types.Worker]:
+    def trust_worker(self, worker: str) -> list[types.WorkerInfo]:
         """Lifts a worker's quarantine."""
         return (
             self._json(types.WorkerList, "DELETE", f"/workers/{segment(worker)}/quarantine")
