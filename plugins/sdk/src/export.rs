@@ -16,37 +16,22 @@
 /// ```
 #[macro_export]
 macro_rules! export {
-    // `aureole plugin build` sets this flag, unless the plugin or one of its dependencies has an allocator.
-    (@heap) => {
-        #[allow(unexpected_cfgs, reason = "cargo does not know the flag")]
-        const _: () = {
-            #[cfg(aureole_heap)]
-            #[global_allocator]
-            static HEAP: $crate::heap::Heap = $crate::heap::Heap::empty();
-        };
-    };
     (Over<$plugin:ty, $field:ty>) => {
-        #[cfg(target_arch = "wasm32")]
-        const _: () = {
-    $crate::export!(@heap);
-            type Component = $crate::guest::Component<$crate::Over<$plugin, $field>>;
-            $crate::guest::v0_2::bindings::export!(
-                Component with_types_in $crate::guest::v0_2::bindings
-            );
-            $crate::guest::v0_5::bindings::export!(
-                Component with_types_in $crate::guest::v0_5::bindings
-            );
-            $crate::guest::v0_6::bindings::export!(
-                Component with_types_in $crate::guest::v0_6::bindings
-            );
-        };
+        $crate::export!($crate::Over<$plugin, $field>);
     };
     ($plugin:ty) => {
         #[cfg(target_arch = "wasm32")]
+        #[allow(unexpected_cfgs, reason = "cargo does not know the flag `aureole_heap`")]
         const _: () = {
-    $crate::export!(@heap);
+            // `aureole plugin build` sets this flag, unless the plugin or one of its dependencies has an allocator.
+            #[cfg(aureole_heap)]
+            #[global_allocator]
+            static HEAP: $crate::heap::Heap = $crate::heap::Heap::empty();
+
             type Component = $crate::guest::Component<$plugin>;
-    $crate::guest::bindings::export!(Component with_types_in $crate::guest::bindings);
+            $crate::guest::v0_2::bindings::export!(
+                Component with_types_in $crate::guest::v0_2::bindings
+            );
             $crate::guest::v0_5::bindings::export!(
                 Component with_types_in $crate::guest::v0_5::bindings
             );

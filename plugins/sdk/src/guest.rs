@@ -1,6 +1,6 @@
-//! The sandbox's side of the contract: `wit/circuit.wit` in terms of [`native`](crate::native).
+//! The sandbox's side of the contract in `wit/`, in terms of [`native`](crate::native).
 //!
-//! That is version 0.1.0, which plugins over [`Fp`](crate::Fp) go on using. Other fields have `v0_2` and `v0_3`.
+//! Each module implements what one version adds. Version 0.1.0 gives them the log and the shared types.
 //!
 //! Only compiled for `wasm32`, and only [`export!`](crate::export) refers to it.
 
@@ -10,7 +10,7 @@ use std::sync::Once;
 use aureole_ir as ir;
 
 use crate::native::{self, Error};
-use crate::{AnyPlugin, Description, Plugin, Problem};
+use crate::{AnyPlugin, Description, Problem};
 
 mod convert;
 pub mod v0_2;
@@ -18,7 +18,7 @@ mod v0_3;
 pub mod v0_5;
 pub mod v0_6;
 
-/// What `wit-bindgen` makes of the contract.
+/// What `wit-bindgen` makes of the imports of version 0.1.0.
 #[allow(
     missing_docs,
     missing_debug_implementations,
@@ -35,7 +35,6 @@ pub mod bindings {
 
 use bindings::aureole::circuit::log;
 use bindings::aureole::circuit::types;
-use bindings::exports::aureole::circuit::plugin::Guest;
 
 /// Longest panic message sent to the log. 2 KiB: what the host keeps of a line.
 const PANIC_BYTES_MAX: usize = 2 << 10;
@@ -43,36 +42,6 @@ const PANIC_BYTES_MAX: usize = 2 << 10;
 /// A plugin as the component's export.
 #[derive(Debug)]
 pub struct Component<P>(PhantomData<P>);
-
-// === impl Component ===
-
-impl<P: Plugin> Guest for Component<P> {
-    fn describe() -> types::Description {
-        report_panics();
-        convert::description(described::<P>())
-    }
-
-    fn circuit(params: String) -> Result<types::Circuit, types::Error> {
-        report_panics();
-        native::circuit_once::<P>(&params)
-            .map(convert::circuit)
-            .map_err(error)
-    }
-
-    fn annotate(params: String) -> Result<types::Annotations, types::Error> {
-        report_panics();
-        native::annotate::<P>(&params)
-            .map(convert::annotations)
-            .map_err(error)
-    }
-
-    fn witness(params: String, input: String) -> Result<types::Witness, types::Error> {
-        report_panics();
-        native::witness::<P>(&params, &input)
-            .map(convert::witness)
-            .map_err(error)
-    }
-}
 
 fn described<P: AnyPlugin>() -> Description {
     native::describe::<P>().unwrap_or_else(|error| {

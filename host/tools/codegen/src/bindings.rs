@@ -23,6 +23,8 @@ struct World {
     module: &'static str,
     /// The interfaces that it takes from the first world's bindings.
     shared: &'static [&'static str],
+    /// Whether plugins implement its exports. The first world only gives the others its imports.
+    is_exported: bool,
 }
 
 const WORLDS: [World; 4] = [
@@ -31,24 +33,28 @@ const WORLDS: [World; 4] = [
         packages: &["wit"],
         module: "aureole_sdk::guest::bindings",
         shared: &[],
+        is_exported: false,
     },
     World {
         name: "aureole:circuit/circuit-in-pieces@0.3.0",
         packages: &["wit/0.2.0", "wit/0.3.0"],
         module: "aureole_sdk::guest::v0_2::bindings",
         shared: &["log", "types"],
+        is_exported: true,
     },
     World {
         name: "aureole:circuit/named-cells@0.5.0",
         packages: &["wit/0.5.0"],
         module: "aureole_sdk::guest::v0_5::bindings",
         shared: &["types"],
+        is_exported: true,
     },
     World {
         name: "aureole:circuit/compared-layouts@0.6.0",
         packages: &["wit/0.6.0"],
         module: "aureole_sdk::guest::v0_6::bindings",
         shared: &["types"],
+        is_exported: true,
     },
 ];
 
@@ -78,10 +84,15 @@ pub(crate) fn generate(workspace: &Path) -> anyhow::Result<BTreeMap<String, Vec<
             default_bindings_module: Some(world.module.to_owned()),
             ..Opts::default()
         };
-        let id = resolve.select_world(&packages, Some(world.name))?;
-        options
-            .build()
-            .generate(&mut resolve.clone(), id, &mut files)?;
+        let mut id = resolve.select_world(&packages, Some(world.name))?;
+        let mut own = resolve.clone();
+        if !world.is_exported {
+            // The whole world stays beside this copy, because wit-bindgen leaves out types that no world uses.
+            let mut imports = own.worlds[id].clone();
+            imports.exports.clear();
+            id = own.worlds.alloc(imports);
+        }
+        options.build().generate(&mut own, id, &mut files)?;
     }
     let files = files.iter();
     Ok(files

@@ -1,21 +1,7 @@
 //! Converts our types to those of the WIT contract: records for small values, flat bytes for large
 //! ones.
 
-use super::{Description, Problem, ir, types};
-
-pub(super) fn description(description: Description) -> types::Description {
-    types::Description {
-        name: description.name,
-        version: description.version,
-        summary: description.summary,
-        backend: types::Backend::Halo2Ipa,
-        field: types::Field::PallasBase,
-        params_schema: description.params_schema,
-        input_schema: description.input_schema,
-        default_params: description.default_params,
-        public_inputs: described_public_inputs(description.public_inputs),
-    }
-}
+use super::{Problem, ir, types};
 
 pub(super) fn described_public_inputs(
     inputs: Vec<(String, String)>,
@@ -30,15 +16,6 @@ pub(super) fn problem(problem: Problem) -> types::Problem {
     types::Problem {
         path: problem.path,
         message: problem.message,
-    }
-}
-
-pub(super) fn circuit(circuit: ir::Circuit) -> types::Circuit {
-    types::Circuit {
-        k: circuit.k,
-        constraint_system: constraint_system(circuit.constraint_system),
-        layout: layout(&circuit.layout),
-        public_inputs: public_inputs(circuit.public_inputs),
     }
 }
 
@@ -74,31 +51,6 @@ pub(super) fn witness(witness: ir::Witness) -> types::Witness {
         advice_rows: witness.advice_rows,
         advice_values: witness.advice_values,
         public_inputs: witness.public_inputs,
-    }
-}
-
-fn constraint_system(cs: ir::ConstraintSystem) -> types::ConstraintSystem {
-    types::ConstraintSystem {
-        fixed_columns: cs.fixed_columns,
-        advice_columns: cs.advice_columns,
-        instance_columns: cs.instance_columns,
-        simple_selectors: simple_selectors(&cs.selectors),
-        advice_queries: queries(cs.advice_queries),
-        instance_queries: queries(cs.instance_queries),
-        fixed_queries: queries(cs.fixed_queries),
-        expressions: cs.expressions.into_iter().map(expression).collect(),
-        gates: cs.gates.into_iter().map(gate).collect(),
-        lookups: cs
-            .lookups
-            .into_iter()
-            .map(|lookup| types::Lookup {
-                inputs: lookup.inputs,
-                table: lookup.table,
-            })
-            .collect(),
-        permutation: cs.permutation.into_iter().map(column).collect(),
-        constants: cs.constants,
-        minimum_degree: cs.minimum_degree,
     }
 }
 
@@ -143,20 +95,6 @@ pub(super) fn queries(queries: Vec<ir::Query>) -> Vec<types::Query> {
             rotation: query.rotation,
         })
         .collect()
-}
-
-fn expression(expression: ir::Expression) -> types::Expression {
-    match expression {
-        ir::Expression::Constant(value) => types::Expression::Constant(element(value)),
-        ir::Expression::Selector(index) => types::Expression::Selector(index),
-        ir::Expression::Fixed(index) => types::Expression::Fixed(index),
-        ir::Expression::Advice(index) => types::Expression::Advice(index),
-        ir::Expression::Instance(index) => types::Expression::Instance(index),
-        ir::Expression::Negated(of) => types::Expression::Negated(of),
-        ir::Expression::Sum(left, right) => types::Expression::Sum((left, right)),
-        ir::Expression::Product(left, right) => types::Expression::Product((left, right)),
-        ir::Expression::Scaled(of, by) => types::Expression::Scaled((of, element(by))),
-    }
 }
 
 pub(super) fn column(column: ir::Column) -> types::Column {
