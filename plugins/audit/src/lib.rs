@@ -3,8 +3,6 @@
 //! - `audit` does in a test what `aureole plugin fuzz` does, and needs the feature `findings`. [`Search`] does the
 //!   same for any recorded circuit, and [`Forge`] adds counterexamples. `impossible` looks for any witness of a false
 //!   example.
-//! - [`tampered_cells`] changes every advice cell of a good witness in turn, and [`tampered_public_inputs`] every
-//!   public input. Each returns those whose change halo2's own `MockProver` does not detect.
 //! - [`freedom`] counts in how many independent directions witness and public inputs *together* can be moved without
 //!   breaking a constraint.
 //!
@@ -30,15 +28,12 @@ mod freedom;
 mod input;
 #[cfg(all(feature = "sdk", feature = "findings"))]
 mod plugin;
-#[doc(hidden)]
-pub mod probe;
+mod probe;
 mod program;
 mod report;
 mod rules;
 mod search;
 mod solver;
-#[cfg(feature = "sdk")]
-mod tamper;
 
 #[cfg(feature = "findings")]
 pub use accepted::{Accepted, AcceptedError};
@@ -51,7 +46,7 @@ pub use freedom::{Freedom, FreedomError, Unknown, freedom};
 pub use input::{numbers_in, public_inputs_in};
 #[cfg(all(feature = "sdk", feature = "findings"))]
 pub use plugin::{Failure, audit, audit_examples, impossible, impossible_with_open};
+#[doc(hidden)]
+pub use probe::Counts;
 pub use report::{Finding, FoundCell, Report};
 pub use search::{Search, SearchError};
-#[cfg(feature = "sdk")]
-pub use tamper::{AuditError, TamperedCell, tampered_cells, tampered_public_inputs};

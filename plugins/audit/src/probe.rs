@@ -2,10 +2,8 @@
 //!
 //! Public inputs and constants stay as they are. If a change breaks a gate, the probe tries to repair that gate with
 //! one other value. It takes the values from all over the table, so it samples every region even if its time runs out.
-//!
-//! This module is public only for the crate `aureole-check`.
 
-use aureole_ir::{Column, ColumnKind, Phases};
+use aureole_ir::{ColumnKind, Phases};
 
 use crate::cells::Field;
 use crate::effort::Effort;
@@ -31,17 +29,6 @@ pub struct Counts {
     pub padding: u64,
     /// Values that were not reached in time.
     pub unseen: u64,
-}
-
-/// A change that breaks nothing.
-#[derive(Clone, Debug)]
-pub struct Undetected {
-    /// One cell of each changed value, as column and row.
-    pub cells: Vec<(Column, u32)>,
-    /// What was done to the first value.
-    pub change: &'static str,
-    /// The constraints and lookups that read the first value.
-    pub readers: Vec<String>,
 }
 
 /// A changed class, the class that repairs it, and the change in words.

@@ -10,7 +10,7 @@ use aureole_ir::{
 use crate::cells::{Cell, Cells, Field, advice_cells, public_cells};
 use crate::effort::{Effort, Stop};
 use crate::equations::{Equations, Role};
-use crate::probe::{Counts, Probe, Undetected};
+use crate::probe::{Counts, Probe};
 use crate::program::nodes;
 use crate::report::{Finding, FoundCell, Report, Rule, without_numbers};
 use crate::rules::{Rules, Suspect};
@@ -116,31 +116,6 @@ impl<'a> Search<'a> {
         }
         (report.counts, report.finished) = (counts, counts.unseen == 0);
         Ok(report)
-    }
-
-    /// Runs only the probe, and lists all that it finds.
-    #[doc(hidden)]
-    pub fn undetected<F: Field>(
-        &self,
-        effort: &Effort,
-    ) -> Result<(Counts, Vec<Undetected>), SearchError> {
-        let Some(equations) = self.equations::<F>(effort)? else {
-            effort.begin(self.nothing_seen().unseen as usize);
-            return Ok((self.nothing_seen(), Vec::new()));
-        };
-        let (counts, changes) = self.prober(&equations).run(effort);
-        let changes = changes
-            .into_iter()
-            .map(|(class, partner, change)| Undetected {
-                cells: [class]
-                    .into_iter()
-                    .chain(partner)
-                    .map(|it| equations.cells.classes[it].cell)
-                    .collect(),
-                change,
-                readers: self.readers(&equations, class),
-            });
-        Ok((counts, changes.collect()))
     }
 
     fn nothing_seen(&self) -> Counts {

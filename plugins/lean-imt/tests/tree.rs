@@ -5,7 +5,7 @@
     reason = "a test that cannot set up should stop at once"
 )]
 
-use aureole_audit::{freedom, tampered_cells, tampered_public_inputs};
+use aureole_audit::{audit, freedom};
 use aureole_lean_imt::{LeanImt, LeanImtCircuit, Opening, root};
 use aureole_sdk::{
     Over,
@@ -162,18 +162,9 @@ fn every_depth_passes_the_platforms_rules() {
 }
 
 #[test]
-fn no_cell_is_without_a_constraint() {
-    let leaves = leaves(3);
-    let opening = Opening {
-        leaf: leaves[1],
-        index: 1,
-        last: 2,
-        siblings: vec![leaves[0], leaves[2]],
-    };
-    let public = [vec![root(&leaves).unwrap(), Fr::from(2), opening.leaf]];
-    let circuit = LeanImtCircuit::new(2).with_opening(&opening);
-    assert_eq!(tampered_cells(8, circuit.clone(), &public).unwrap(), []);
-    assert_eq!(tampered_public_inputs(8, &circuit, &public).unwrap(), []);
+fn the_search_finds_no_missing_constraint() {
+    let example = include_str!("../src/example.json");
+    audit::<Over<LeanImt, Fr>>(DEPTH_4, example).unwrap();
 }
 
 #[test]

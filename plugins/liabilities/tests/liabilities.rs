@@ -1,7 +1,7 @@
 //! The circuit under halo2's mock prover. The dishonest witnesses are made by hand, past the checks of the plugin.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-use aureole_audit::{freedom, tampered_cells, tampered_public_inputs};
+use aureole_audit::{audit, freedom};
 use aureole_liabilities::{Account, Liabilities, LiabilitiesCircuit, Node, Opening, SumTree, hash};
 use aureole_sdk::{Fp, native};
 use ff::PrimeField as _;
@@ -106,13 +106,8 @@ fn two_customers_cannot_share_a_leaf_and_a_parent_is_no_leaf() {
 }
 
 #[test]
-fn no_cell_and_no_public_input_can_be_changed_alone() {
-    let (balance, bob) = (Fp::from(100), leaf("bob", Fp::from(5)));
-    let top = Node::parent(bob, leaf("ada", balance));
-    let (circuit, public) = attempt("ada", balance, 1, &[bob], top);
-    let public = [public];
-    assert_eq!(tampered_public_inputs(8, &circuit, &public).unwrap(), []);
-    assert_eq!(tampered_cells(8, circuit, &public).unwrap(), []);
+fn the_search_finds_no_missing_constraint() {
+    audit::<Liabilities>(r#"{"depth": 2}"#, &example().to_string()).unwrap();
 }
 
 fn example() -> Value {

@@ -3,9 +3,9 @@
 //! The dishonest witnesses are made by hand, past the checks of the plugin.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-use aureole_audit::{tampered_cells, tampered_public_inputs};
-use aureole_member::{Group, MemberCircuit, Opening, Poseidon, commitment, nullifier};
-use aureole_sdk::{Fp, bn254::Fr};
+use aureole_audit::audit_examples;
+use aureole_member::{Group, Member, MemberCircuit, Opening, Poseidon, commitment, nullifier};
+use aureole_sdk::{Fp, Over, bn254::Fr};
 use halo2_proofs::dev::MockProver;
 
 const K: u32 = 9;
@@ -110,14 +110,7 @@ fn a_member_who_joins_with_the_root_of_two_commitments_cannot_use_them() {
 }
 
 #[test]
-fn no_cell_and_no_public_input_can_be_changed_alone() {
-    fn over<F: Poseidon>() {
-        let group @ [a, _] = commitments::<F, 2>([11, 22]);
-        let attempt = Attempt::new(&group, 22, 1, &[a]);
-        let (circuit, public) = (attempt.circuit(), [attempt.public.to_vec()]);
-        assert_eq!(tampered_public_inputs(8, &circuit, &public).unwrap(), []);
-        assert_eq!(tampered_cells(8, circuit, &public).unwrap(), []);
-    }
-    over::<Fp>();
-    over::<Fr>();
+fn the_search_finds_no_missing_constraint() {
+    audit_examples::<Member>().unwrap();
+    audit_examples::<Over<Member, Fr>>().unwrap();
 }

@@ -8,8 +8,8 @@
     reason = "a test that cannot set up should stop at once"
 )]
 
-use aureole_audit::{tampered_cells, tampered_public_inputs};
-use aureole_merkle::{MerkleCircuit, Opening, Shape, inner_node, leaf_halves, path, root};
+use aureole_audit::audit;
+use aureole_merkle::{Merkle, MerkleCircuit, Opening, Shape, inner_node, leaf_halves, path, root};
 use ff::{Field, PrimeField};
 use halo2_proofs::dev::{MockProver, VerifyFailure};
 use pasta_curves::Fp;
@@ -184,19 +184,14 @@ fn an_empty_position_has_no_leaf() {
 }
 
 #[test]
-fn no_advice_cell_can_be_changed_alone() {
-    // Index 1 stands on the right, then on the left: both sides of the step.
-    let (opening, root) = opening(&leaves(4), 2, 1);
-    let circuit = MerkleCircuit::new(shape(2)).with_opening(&opening);
-    assert_eq!(tampered_cells(K, circuit, &[vec![root]]).unwrap(), []);
-}
-
-#[test]
-fn no_public_input_can_be_changed() {
-    let (opening, root) = opening(&leaves(4), 2, 1);
-    let circuit = MerkleCircuit::new(EVERYTHING_PUBLIC).with_opening(&opening);
-    let public = EVERYTHING_PUBLIC.public_values(root, opening.halves, 1);
-    assert_eq!(tampered_public_inputs(K, &circuit, &[public]).unwrap(), []);
+fn the_search_finds_no_missing_constraint() {
+    let example = include_str!("../src/example.json");
+    for params in [
+        r#"{"depth": 2}"#,
+        r#"{"depth": 2, "public_leaf": true, "public_index": true}"#,
+    ] {
+        audit::<Merkle>(params, example).unwrap();
+    }
 }
 
 #[test]

@@ -5,11 +5,11 @@
     reason = "a test that cannot set up should stop at once"
 )]
 
-use aureole_audit::{freedom, tampered_cells, tampered_public_inputs};
-use aureole_preimage_evm::{Preimage, PreimageCircuit};
+use aureole_audit::{audit_examples, freedom};
+use aureole_preimage_evm::Preimage;
 use aureole_sdk::{
     Over,
-    bn254::{Fr, poseidon},
+    bn254::Fr,
     native::{self, Error},
 };
 use ff::PrimeField;
@@ -42,11 +42,7 @@ fn the_circuit_has_128_rows_and_passes_the_platforms_rules() {
 
 #[test]
 fn the_message_is_all_that_a_prover_can_choose() {
-    let message = [Fr::from(1), Fr::from(2)];
-    let public = [vec![poseidon(message)]];
-    let circuit = PreimageCircuit::new(message);
-    assert_eq!(tampered_cells(7, circuit.clone(), &public).unwrap(), []);
-    assert_eq!(tampered_public_inputs(7, &circuit, &public).unwrap(), []);
+    audit_examples::<Plugin>().unwrap();
 
     let circuit = native::circuit::<Plugin>("{}").unwrap();
     let witness = native::witness::<Plugin>("{}", &input()).unwrap();

@@ -6,8 +6,8 @@
     reason = "a test that cannot set up should stop at once"
 )]
 
-use aureole_audit::{tampered_cells, tampered_public_inputs};
-use aureole_preimage::{PreimageCircuit, digest};
+use aureole_audit::audit_examples;
+use aureole_preimage::{Preimage, PreimageCircuit, digest};
 use halo2_proofs::dev::{MockProver, VerifyFailure};
 use pasta_curves::Fp;
 
@@ -44,16 +44,6 @@ fn the_order_of_the_message_matters() {
 }
 
 #[test]
-fn no_advice_cell_can_be_changed_alone() {
-    let public = [vec![digest(message())]];
-    let unnoticed = tampered_cells(K, PreimageCircuit::new(message()), &public).unwrap();
-    assert_eq!(unnoticed, []);
-}
-
-#[test]
-fn no_public_input_can_be_changed() {
-    let public = [vec![digest(message())]];
-    let circuit = PreimageCircuit::new(message());
-    let unnoticed = tampered_public_inputs(K, &circuit, &public).unwrap();
-    assert_eq!(unnoticed, []);
+fn the_search_finds_no_missing_constraint() {
+    audit_examples::<Preimage>().unwrap();
 }

@@ -9,8 +9,8 @@
     reason = "a test that cannot set up should stop at once"
 )]
 
-use aureole_audit::{tampered_cells, tampered_public_inputs};
-use aureole_range::{Opening, RangeCircuit, commitment};
+use aureole_audit::audit;
+use aureole_range::{Opening, Range, RangeCircuit, commitment};
 use halo2_proofs::dev::{MockProver, VerifyFailure};
 use pasta_curves::Fp;
 
@@ -142,19 +142,13 @@ fn another_commitment_fails_where_it_is_bound() {
 }
 
 #[test]
-fn no_advice_cell_can_be_changed_alone() {
-    for bits in [1, 7, 8] {
-        let circuit = RangeCircuit::new(bits).with_opening(opening(19, 19, 20));
-        let unnoticed = tampered_cells(K, circuit, &public(19, 19, 20)).unwrap();
-        assert_eq!(unnoticed, [], "{bits} bits");
+fn the_search_finds_no_missing_constraint() {
+    let input = r#"{"value": 19, "lo": 19, "hi": 20, "blinding": "123456789"}"#;
+    audit::<Range>(r#"{"bits": 1}"#, input).unwrap();
+    let example = include_str!("../src/example.json");
+    for params in [r#"{"bits": 7}"#, r#"{"bits": 8}"#] {
+        audit::<Range>(params, example).unwrap();
     }
-}
-
-#[test]
-fn no_public_input_can_be_changed() {
-    let circuit = RangeCircuit::new(8).with_opening(opening(19, 18, 20));
-    let unnoticed = tampered_public_inputs(K, &circuit, &public(19, 18, 20)).unwrap();
-    assert_eq!(unnoticed, []);
 }
 
 #[test]

@@ -69,10 +69,7 @@ fn a_finding_has_its_cells_names_in_json_and_their_values_only_on_request() -> a
             "{answer}"
         );
         assert_eq!(cell["value"], value);
-        // Programs for earlier releases read this form.
-        let group: aureole_prover::Finding =
-            serde_json::from_value(answer["groups"][0]["first"].clone())?;
-        assert_eq!(group.kind, aureole_prover::FindingKind::Together);
+        assert_eq!(answer["findings"][0]["rule"], "together");
     }
     Ok(())
 }

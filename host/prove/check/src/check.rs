@@ -24,7 +24,7 @@ use rayon::prelude::*;
 
 pub use self::checker::Checker;
 pub use self::idle::check_unused_rows;
-pub use self::probe::{Effort, Finding, FindingKind, FoundCell, Probed, forge, probe, search};
+pub use self::probe::{Effort, forge, search};
 use self::{
     cells::Cells,
     places::QueriedCell,

@@ -9,8 +9,7 @@ mod limits;
 
 use aureole_backend::{Error, expressions, values};
 pub use check::{
-    Checker, Effort, Finding, FindingKind, FoundCell, Probed, check, check_drawn,
-    check_unused_rows, diagnose, explain, forge, probe, search,
+    Checker, Effort, check, check_drawn, check_unused_rows, diagnose, explain, forge, search,
 };
 pub use failure::{Cell, CellLocation, CellValue, Failure, Fault, RegionRow, Unsatisfied, Values};
-pub use limits::{FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX};
+pub use limits::{FAILURE_CELLS_MAX, FAILURES_MAX};

@@ -12,12 +12,6 @@ pub const FAILURES_MAX: usize = 16;
 /// read under twenty. Sixteen failures of 32 cells stay below 100 KB as JSON.
 pub const FAILURE_CELLS_MAX: usize = 32;
 
-/// Most findings of a probe that are listed.
-///
-/// A missing constraint appears once for each use of its gate, and the list is grouped by name.
-/// With ten thousand entries, all groups are known.
-pub const FINDINGS_MAX: usize = 10_000;
-
 /// Rows that one parallel job of the check evaluates: some 50 µs of work on a small gate, so
 /// that scheduling does not show.
 pub(crate) const CHECK_ROWS_PER_JOB: usize = 256;

@@ -43,6 +43,3 @@ pub use speed::{Speed, proof_work};
 
 /// A point of the curve that proofs are made over, in affine coordinates.
 pub type Vesta = pasta_curves::EqAffine;
-
-/// A point of that curve in projective coordinates.
-pub type VestaPoint = pasta_curves::Eq;

@@ -20,19 +20,16 @@ pub use aureole_backend::{
     witness_count,
 };
 pub use aureole_check::{
-    Cell, CellLocation, CellValue, Checker, Effort, FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX,
-    Failure, Fault, Finding, FindingKind, FoundCell, Probed, RegionRow, Unsatisfied, Values, check,
-    check_drawn, check_unused_rows, diagnose, explain, forge, probe, search,
+    Cell, CellLocation, CellValue, Checker, Effort, FAILURE_CELLS_MAX, FAILURES_MAX, Failure,
+    Fault, RegionRow, Unsatisfied, Values, check, check_drawn, check_unused_rows, diagnose,
+    explain, forge, search,
 };
 pub use aureole_ipa::{
     BATCH_MAX, CRATES, Halo2Ipa, K_MAX, KEY_DOMAIN, ParamsDir, ProvingKeys, Speed, VerifyingKeys,
-    Vesta, VestaPoint, arithmetic, estimate, mock, processor, proof_work, verifying_bytes,
+    Vesta, arithmetic, estimate, mock, processor, proof_work, verifying_bytes,
 };
 #[cfg(feature = "midnight")]
 pub use aureole_midnight as midnight;
 pub use registry::{
     BACKENDS, Backends, CeremonyFile, Setup, USES_CEREMONY, ceremony_files, crates,
 };
-
-/// A witness on its way into [`Backend::create_proof`].
-pub type Assigned = JobWitness<'static>;

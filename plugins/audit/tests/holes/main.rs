@@ -12,7 +12,7 @@ mod forged;
 mod holder;
 mod splits;
 
-use aureole_audit::{AuditError, FreedomError, freedom, tampered_cells, tampered_public_inputs};
+use aureole_audit::{Effort, FreedomError, Search, freedom};
 use aureole_sdk::{K, PublicInput, ir, record};
 use halo2_proofs::{
     circuit::{AssignedCell, Layouter, SimpleFloorPlanner, Value},
@@ -20,8 +20,6 @@ use halo2_proofs::{
     poly::Rotation,
 };
 use pasta_curves::Fp;
-
-const K: u32 = 4;
 
 /// How the circuit treats the first factor of its second product, which should be the first
 /// factor of its first.
@@ -135,49 +133,35 @@ fn public() -> Vec<Vec<Fp>> {
     vec![vec![Fp::from(21), Fp::from(35)]]
 }
 
-#[test]
-fn a_circuit_without_a_hole_has_no_findings() {
-    let circuit = multiples(Hole::None);
-    assert_eq!(tampered_public_inputs(K, &circuit, &public()).unwrap(), []);
-    assert_eq!(tampered_cells(K, circuit, &public()).unwrap(), []);
+/// Each finding's rule, with the kind, column and row of its first cell.
+fn found(hole: Hole) -> Vec<(&'static str, &'static str, u32, u32)> {
+    let (circuit, witness) = recorded(hole);
+    let circuit = circuit.check(&ir::Limits::default()).unwrap();
+    let annotations = record::annotations(&multiples(hole)).unwrap();
+    let mut search = Search::new(&circuit, &annotations, &witness);
+    let factor = [ir::FieldElement::from_limbs([7, 0, 0, 0])];
+    search.input = &factor;
+    let report = search.run::<Fp>(&Effort::unbounded()).unwrap();
+    let findings = report.findings.iter().map(|finding| {
+        let cell = &finding.places[0][0];
+        (finding.rule, cell.kind, cell.column, cell.row)
+    });
+    findings.collect()
 }
 
 #[test]
-fn a_cell_that_nothing_constrains_is_found_by_name() {
-    let found = tampered_cells(K, multiples(Hole::Unused), &public()).unwrap();
-    let names: Vec<_> = found
-        .iter()
-        .map(|c| (c.region.as_str(), c.name.as_str(), c.row))
-        .collect();
-    assert_eq!(names, [("product 0", "unused", 1)]);
+fn a_circuit_without_a_hole_has_no_findings() {
+    assert_eq!(found(Hole::None), []);
+}
+
+#[test]
+fn a_cell_that_nothing_constrains_is_found() {
+    assert_eq!(found(Hole::Unused), [("unread", "advice", 1, 1)]);
 }
 
 #[test]
 fn a_public_input_that_is_not_bound_is_found() {
-    let found = tampered_public_inputs(K, &multiples(Hole::Unbound), &public()).unwrap();
-    assert_eq!(found, [(0, 1)]);
-}
-
-#[test]
-fn changing_one_cell_does_not_find_a_value_witnessed_twice() {
-    let circuit = multiples(Hole::WitnessedTwice);
-    assert_eq!(tampered_cells(K, circuit, &public()).unwrap(), []);
-}
-
-#[test]
-fn a_witness_that_is_not_good_is_refused() {
-    let wrong = [vec![Fp::from(22), Fp::from(35)]];
-    let result = tampered_cells(K, multiples(Hole::None), &wrong);
-    assert!(matches!(
-        result,
-        Err(AuditError::NotGood { failures: 1.., .. })
-    ));
-}
-
-#[test]
-fn a_circuit_that_does_not_fit_is_refused() {
-    let result = tampered_cells(1, multiples(Hole::None), &public());
-    assert!(matches!(result, Err(AuditError::Layout { k: 1, .. })));
+    assert_eq!(found(Hole::Unbound), [("apart", "instance", 0, 1)]);
 }
 
 #[test]

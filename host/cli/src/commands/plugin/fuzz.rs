@@ -5,11 +5,11 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::ensure;
-use aureole_audit::{Finding, FoundCell, Report};
+use aureole_audit::{Finding, Report};
 use aureole_ir::Witness;
 use clap::Args;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::audit::forged::Evidence;
 use super::audit::{self, AuditFile, Auditor, merged};
@@ -72,10 +72,6 @@ struct Answer {
     suspicious: bool,
     #[serde(flatten)]
     report: Report,
-    /// The probe's findings again, for programs that do not know `findings`.
-    groups: Vec<Value>,
-    /// Always 0, because every finding is listed. Programs for earlier releases read it.
-    more: u64,
     /// Where it was asked for.
     freedom: Option<DegreesOfFreedom>,
 }
@@ -152,9 +148,7 @@ pub(super) async fn run(context: &Context, options: &Fuzz) -> anyhow::Result<Exi
             || freedom
                 .as_ref()
                 .is_some_and(|it| it.directions > it.expected),
-        groups: report.findings.iter().filter_map(group).collect(),
         report,
-        more: 0,
         freedom,
     };
     print::result(context.output, &answer, show)?;
@@ -259,21 +253,6 @@ async fn count(
         expected,
         cells: cells.collect(),
     })
-}
-
-/// A finding of the probe as an entry of `groups`.
-fn group(finding: &Finding) -> Option<Value> {
-    let cell = |it: &FoundCell| {
-        json!({
-            "kind": it.kind, "column": it.column, "row": it.row, "public_input": null, "name": format!("a{}", it.column),
-            "region": it.region.as_ref().map(|name| json!({"name": name, "offset": it.offset})),
-        })
-    };
-    let cells = Vec::from_iter(finding.places.first()?.iter().map(cell));
-    Some(json!({
-        "kind": finding.rule, "title": finding.title, "accepted": finding.accepted.is_some(), "count": finding.count,
-        "first": {"kind": finding.rule, "cells": cells, "change": finding.change?, "readers": finding.readers},
-    }))
 }
 
 fn show(answer: &Answer) {

@@ -118,8 +118,3 @@ pub(super) fn locate(regions: &[Region], row: u32, readings: &[QueriedCell]) -> 
         offset,
     })
 }
-
-/// The region that holds a cell.
-pub(super) fn locate_cell(regions: &[Region], row: u32, column: Column) -> Option<RegionRow> {
-    locate(regions, row, &[QueriedCell::new(column, row)])
-}

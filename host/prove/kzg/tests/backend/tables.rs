@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use aureole_axiom::Axiom;
-use aureole_check::{Effort, Fault, FindingKind, check, check_unused_rows, probe};
+use aureole_check::{Fault, check, check_unused_rows};
 use aureole_ir::{Accumulator, Backend, Circuit, Limits};
 use aureole_kzg::{Params, ProofFormat, ProvingKeys};
 use aureole_memory::Memory;
@@ -79,12 +79,6 @@ fn an_entry_moves_with_its_reads_and_only_the_unread_one_is_free() {
     assert_eq!(circuit.lints(), []);
     check_unused_rows(&circuit, &regions).unwrap();
 
-    let probed = probe(&circuit, &regions, &witness, &Effort::unbounded()).unwrap();
-    let found = probed
-        .findings
-        .iter()
-        .map(|it| (it.kind, it.cells[0].cell.place.row));
-    assert_eq!(Vec::from_iter(found), [(FindingKind::Free, 3)]);
     let freedom = aureole_audit::freedom(circuit.circuit(), &witness).unwrap();
     assert_eq!(freedom.directions, 3);
     let Err(aureole_audit::Failure::Findings(report)) = aureole_audit::audit::<Plugin>("{}", INPUT)

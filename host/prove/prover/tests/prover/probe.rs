@@ -1,9 +1,10 @@
-//! A probe finds forgotten constraints by name, and is silent where none is missing.
+//! A search finds forgotten constraints by name, and is silent where none is missing.
 
 use std::time::Duration;
 
-use aureole_ir::PublicInput;
-use aureole_prover::{Effort, FindingKind, Probed, probe};
+use aureole_audit::{Finding, Report, Search};
+use aureole_ir::{FieldElement, PublicInput};
+use aureole_prover::{Effort, search};
 use aureole_sdk::record;
 use halo2_proofs::{
     circuit::{Layouter, SimpleFloorPlanner, Value},
@@ -24,7 +25,6 @@ use crate::{
 const NOTHING: u8 = 0;
 const HIGH_RANGE: u8 = 1;
 const SUM_SELECTOR: u8 = 2;
-const BIT: u8 = 3;
 
 /// A public number below 256 is `low + 16 high`, both below 16; and a bit that chooses nothing.
 struct Split<const FORGOTTEN: u8>;
@@ -67,17 +67,11 @@ impl<const FORGOTTEN: u8> Circuit<Fp> for Split<FORGOTTEN> {
                 [low, high, number].map(|c| cells.query_advice(c, Rotation::cur()));
             let bit = cells.query_advice(config.number, Rotation::next());
             let one = Expression::Constant(Fp::one());
-            // With the hole, the bit is asked only where `low` is zero.
-            let guard = if FORGOTTEN == BIT {
-                low.clone() * high.clone() - low.clone() * high.clone()
-            } else {
-                one.clone()
-            };
             Constraints::with_selector(
                 on,
                 [
                     ("parts", low + high * Fp::from(16) - number),
-                    ("bit", guard * bit.clone() * (one - bit)),
+                    ("bit", bit.clone() * (one - bit)),
                 ],
             )
         });
@@ -141,89 +135,77 @@ impl<const FORGOTTEN: u8> Case for Split<FORGOTTEN> {
     }
 }
 
-fn probed<C: Case>() -> Probed {
+fn searched<C: Case>(input: &[u64], effort: &Effort) -> Report {
     let circuit = recorded::<C>();
     let annotations = record::annotations(&C::empty()).unwrap();
-    let effort = Effort::unbounded();
-    let probed = probe(&circuit, &annotations, &witness::<C>(&circuit), &effort).unwrap();
-    let (done, all) = effort.progress();
-    assert_eq!((done, probed.unseen), (all, 0));
-    probed
+    let witness = witness::<C>(&circuit);
+    let element = |number: &u64| FieldElement::from_limbs([*number, 0, 0, 0]);
+    let input = Vec::from_iter(input.iter().map(element));
+    let mut request = Search::new(&circuit, &annotations, &witness);
+    request.input = &input;
+    search(&request, effort).unwrap()
 }
 
-/// Kind, cells and readers of each finding.
-fn found<C: Case>() -> Vec<(FindingKind, Vec<String>, Vec<String>)> {
-    let findings = probed::<C>().findings.into_iter();
-    findings
-        .map(|finding| {
-            let cells = finding.cells.iter().map(|found| {
-                let region = found.region.as_ref().map_or("", |region| &region.name);
-                format!("{} in {region}", found.cell.name)
-            });
-            (finding.kind, cells.collect(), finding.readers)
-        })
-        .collect()
+fn found<const FORGOTTEN: u8>() -> Vec<Finding> {
+    let effort = Effort::unbounded();
+    let report = searched::<Split<FORGOTTEN>>(&[10, 5, 1], &effort);
+    let (done, all) = effort.progress();
+    assert_eq!((done, report.finished), (all, true));
+    report.findings
+}
+
+/// The column and row of each cell in a finding's first place.
+fn cells(finding: &Finding) -> Vec<(u32, u32)> {
+    let cells = finding.places[0].iter();
+    cells.map(|cell| (cell.column, cell.row)).collect()
 }
 
 #[test]
 fn a_circuit_that_lacks_nothing_has_no_finding_but_its_free_bit() {
     // The bit is bound to nothing, and both of its values are good: a finding worth reading.
-    let free = found::<Split<NOTHING>>();
+    let free = found::<NOTHING>();
     assert_eq!(free.len(), 1, "{free:?}");
-    assert_eq!(free[0].1, ["a2 in the number"]);
-    assert_eq!(free[0].2, ["gate 0 'split' constraint 1 'bit'"]);
+    assert_eq!((free[0].rule, &*free[0].region), ("free", "the number"));
+    assert_eq!(cells(&free[0]), [(2, 1)]);
+    assert_eq!(free[0].readers, ["gate 0 'split' constraint 1 'bit'"]);
 }
 
 #[test]
 fn a_forgotten_range_check_is_found_by_name_as_a_pair() {
-    let findings = found::<Split<HIGH_RANGE>>();
-    let pair = findings
-        .iter()
-        .find(|finding| finding.0 == FindingKind::Together)
-        .unwrap();
-    assert_eq!(pair.1, ["a0 in the number", "a1 in the number"]);
-    assert_eq!(pair.2, ["gate 0 'split' constraint 0 'parts'", "lookup 0"]);
-}
-
-#[test]
-fn a_selector_that_was_not_enabled_leaves_values_that_nothing_binds() {
-    let findings = found::<Split<SUM_SELECTOR>>();
-    let kinds: Vec<_> = findings
-        .iter()
-        .map(|(kind, cells, _)| (*kind, cells[0].as_str()))
-        .collect();
+    let findings = found::<HIGH_RANGE>();
+    let pair = findings.iter().find(|finding| finding.rule == "together");
+    let pair = pair.unwrap();
+    assert_eq!(cells(pair), [(0, 0), (1, 0)]);
     assert_eq!(
-        kinds,
-        [
-            (FindingKind::Free, "a0 in the number"),
-            (FindingKind::Free, "a1 in the number"),
-            (FindingKind::Unread, "a2 in the number"),
-        ]
+        pair.readers,
+        ["gate 0 'split' constraint 0 'parts'", "lookup 0"]
     );
 }
 
 #[test]
-fn a_constraint_that_is_always_zero_frees_what_it_should_bind() {
-    let findings = found::<Split<BIT>>();
-    assert!(
-        findings
-            .iter()
-            .any(|(_, cells, _)| cells == &["a2 in the number"]),
-        "{findings:?}"
+fn a_selector_that_was_not_enabled_is_found_with_its_gate() {
+    let findings = found::<SUM_SELECTOR>();
+    assert_eq!(
+        (findings[0].rule, &*findings[0].gate),
+        ("gate_off", "split")
     );
 }
 
 #[test]
-fn circuits_without_holes_are_silent_and_their_padding_is_counted_apart() {
-    for (name, probed) in [
-        ("series", probed::<Series<40>>()),
-        ("lookups", probed::<Lookups>()),
+fn the_probe_finds_no_change_in_circuits_without_holes() {
+    for (name, report) in [
+        ("series", searched::<Series<40>>(&[], &Effort::unbounded())),
+        ("lookups", searched::<Lookups>(&[], &Effort::unbounded())),
     ] {
-        assert_eq!(probed.findings, [], "{name}");
-        assert!(probed.values + probed.pinned > 0, "{name}");
+        let is_of_probe = |finding: &Finding| finding.change.is_some();
+        assert!(
+            !report.findings.iter().any(is_of_probe),
+            "{name}: {report:?}"
+        );
+        assert!(report.counts.values + report.counts.pinned > 0, "{name}");
     }
-    let probed = probed::<Mixed>();
-    assert!(probed.changes > probed.values, "{probed:?}");
+    let counts = searched::<Mixed>(&[], &Effort::unbounded()).counts;
+    assert!(counts.changes > counts.values, "{counts:?}");
 }
 
 #[test]
@@ -232,25 +214,24 @@ fn a_witness_that_is_not_good_is_refused_with_what_it_breaks() {
     let mut witness = witness::<Series<5>>(&circuit);
     witness.advice_values[2 * 32] ^= 1;
     let annotations = record::annotations(&Series::<5>::empty()).unwrap();
-    let refused = probe(&circuit, &annotations, &witness, &Effort::unbounded()).unwrap_err();
+    let request = Search::new(&circuit, &annotations, &witness);
+    let refused = search(&request, &Effort::unbounded()).unwrap_err();
     assert!(refused.failures[0].region.is_some(), "{refused}");
     assert!(!format!("{refused:?}").contains("0x"), "{refused:?}");
 }
 
 #[test]
-fn a_probe_without_time_says_how_many_values_it_did_not_reach() {
-    let circuit = recorded::<Series<40>>();
-    let annotations = record::annotations(&Series::<40>::empty()).unwrap();
-    let witness = witness::<Series<40>>(&circuit);
-    let effort = Effort::within(Duration::ZERO);
-    let probed = probe(&circuit, &annotations, &witness, &effort).unwrap();
-    assert_eq!((probed.values, probed.changes), (0, 0));
-    assert_eq!(effort.progress(), (0, probed.unseen));
-    assert!(probed.unseen > 0);
+fn a_search_without_time_says_how_many_values_it_did_not_reach() {
+    let report = searched::<Series<40>>(&[], &Effort::within(Duration::ZERO));
+    assert_eq!((report.counts.values, report.counts.changes), (0, 0));
+    assert!(report.counts.unseen > 0 && !report.finished);
 }
 
 #[test]
 fn no_finding_shows_a_value() {
-    let text = serde_json::to_string(&probed::<Split<HIGH_RANGE>>()).unwrap();
-    assert!(!text.contains("0x") && !text.contains("value\":"), "{text}");
+    let text = format!("{:?}", found::<HIGH_RANGE>());
+    assert!(
+        !text.contains("0x") && !text.contains("value: Some"),
+        "{text}"
+    );
 }
