@@ -19,7 +19,7 @@ use sha2::{Digest as _, Sha256};
 use crate::key_cells;
 
 /// A part of each file's name, so that a build reads only its own layout. The number rises when a key's columns change.
-const FORMAT: &str = concat!("aureole proving key 2, ", env!("CARGO_PKG_VERSION"));
+const FORMAT: &str = concat!("aureole proving key 3, ", env!("CARGO_PKG_VERSION"));
 
 const CHECKSUM_BYTES: u64 = 32;
 

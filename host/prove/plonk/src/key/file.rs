@@ -2,12 +2,10 @@
 //!
 //! Each list begins with its length; that of numbers counts units of 32 bytes.
 //! Field elements are little-endian integers, whichever arithmetic computes with
-//! them. The rest of a key is quick to make from its circuit. So are sigma's values, which only earlier releases
-//! read from the file.
+//! them. The rest of a key is quick to make from its circuit. So are sigma's values, so their columns are empty.
 
 use std::{
     io::{self, Read, Write},
-    ops::Range,
     sync::Arc,
 };
 
@@ -89,8 +87,7 @@ impl<S: Scheme> ProvingKey<S> {
         let points = commitments.fixed.len() + commitments.permutation.len();
         let columns = self.values.iter().chain(&self.coefficients);
         let columns: usize = columns.map(|column| LENGTH + ELEMENT * column.rows()).sum();
-        let sigmas = self.slots.sigma.len() * self.domain.rows() * ELEMENT;
-        (4 * LENGTH + Bases::<S::Curve>::POINT_BYTES * points + columns + sigmas) as u64
+        (4 * LENGTH + Bases::<S::Curve>::POINT_BYTES * points + columns) as u64
     }
 
     fn write(&self, commitments: &KeyCommitments<S::Curve>, to: &mut dyn Write) -> io::Result<()> {
@@ -103,13 +100,11 @@ impl<S: Scheme> ProvingKey<S> {
             }
             write_integers(to, words.as_chunks().0)?;
         }
-        to.write_all(&(self.values.len() as u32).to_le_bytes())?;
-        for slot in 0..self.values.len() {
-            write_integers(to, &self.values(slot).integers())?;
-        }
-        to.write_all(&(self.coefficients.len() as u32).to_le_bytes())?;
-        for column in &self.coefficients {
-            write_integers(to, &column.integers())?;
+        for columns in [&self.values, &self.coefficients] {
+            to.write_all(&(columns.len() as u32).to_le_bytes())?;
+            for column in columns {
+                write_integers(to, &column.integers())?;
+            }
         }
         Ok(())
     }
@@ -120,15 +115,11 @@ impl<S: Scheme> ProvingKey<S> {
             permutation: read_points(from)?,
         };
         let mut bytes = Vec::new();
-        let mut columns = |skipped: Range<usize>| -> io::Result<Vec<_>> {
+        let mut columns = || -> io::Result<Vec<_>> {
             let mut columns = Vec::new();
-            for slot in 0..read_length(from)? {
+            for _ in 0..read_length(from)? {
                 let elements = read_elements(from, &mut bytes)?;
-                let rows = if skipped.contains(&slot) {
-                    0
-                } else {
-                    elements.len()
-                };
+                let rows = elements.len();
                 let integer = |row: usize| FieldElement(elements[row]).to_limbs();
                 columns.push(Column::from_integers(
                     self.arithmetic(),
@@ -141,8 +132,8 @@ impl<S: Scheme> ProvingKey<S> {
         };
         Ok(Stored {
             commitments,
-            values: columns(self.slots.sigma.clone())?,
-            coefficients: columns(0..0)?,
+            values: columns()?,
+            coefficients: columns()?,
         })
     }
 }
