@@ -1,12 +1,10 @@
 //! A cache of values by circuit, with a size limit in bytes. The least recently used are removed
 //! first.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use aureole_ir::CircuitDigest;
+use lru::LruCache;
 
 /// A cache with a limit in bytes. A removed value stays alive while an `Arc` to it exists.
 ///
@@ -20,16 +18,14 @@ pub struct KeyCache<V> {
 
 #[derive(Debug)]
 struct Inner<V> {
-    slots: BTreeMap<CircuitDigest, Slot<V>>,
+    slots: LruCache<CircuitDigest, Slot<V>>,
     bytes: u64,
-    clock: u64,
 }
 
 #[derive(Debug)]
 struct Slot<V> {
     value: Arc<V>,
     bytes: u64,
-    used_at: u64,
 }
 
 // === impl KeyCache ===
@@ -39,9 +35,8 @@ impl<V> KeyCache<V> {
     #[must_use]
     pub fn new(budget: u64) -> Self {
         let inner = Inner {
-            slots: BTreeMap::new(),
+            slots: LruCache::unbounded(),
             bytes: 0,
-            clock: 0,
         };
         Self {
             budget,
@@ -52,12 +47,8 @@ impl<V> KeyCache<V> {
     /// The value, marked as used just now.
     #[must_use]
     pub fn get(&self, digest: &CircuitDigest) -> Option<Arc<V>> {
-        let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
-        inner.clock = inner.clock.saturating_add(1);
-        let now = inner.clock;
-        let slot = inner.slots.get_mut(digest)?;
-        slot.used_at = now;
-        Some(Arc::clone(&slot.value))
+        let mut inner = self.lock();
+        inner.slots.get(digest).map(|slot| Arc::clone(&slot.value))
     }
 
     /// The kept value, or else the one that `make` returns with its bytes. No lock is held while it is made.
@@ -77,8 +68,8 @@ impl<V> KeyCache<V> {
     /// One value above the whole budget is kept beside the others, because such a key takes minutes to make. A
     /// budget of 0 keeps nothing.
     pub fn put(&self, digest: CircuitDigest, value: V, bytes: u64) -> Arc<V> {
-        let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(slot) = inner.slots.get(&digest) {
+        let mut inner = self.lock();
+        if let Some(slot) = inner.slots.peek(&digest) {
             return Arc::clone(&slot.value);
         }
         let value = Arc::new(value);
@@ -95,44 +86,44 @@ impl<V> KeyCache<V> {
             (None, Some(earlier)) => inner.remove(&earlier),
             (None, None) => {}
         }
-        inner.clock = inner.clock.saturating_add(1);
         let slot = Slot {
             value: Arc::clone(&value),
             bytes,
-            used_at: inner.clock,
         };
         inner.bytes = inner.bytes.saturating_add(bytes);
-        inner.slots.insert(digest, slot);
+        inner.slots.put(digest, slot);
         value
     }
 
     /// Drops values of other circuits, the least recently used first, until they take no more than so
     /// many bytes.
     pub fn make_room(&self, digest: &CircuitDigest, others_max: u64) {
-        let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
-        inner.make_room(digest, others_max);
+        self.lock().make_room(digest, others_max);
     }
 
     /// Drops a circuit's value.
     pub fn remove(&self, digest: &CircuitDigest) {
-        let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
-        inner.remove(digest);
+        self.lock().remove(digest);
     }
 
     /// Bytes of all values kept.
     #[must_use]
     pub fn bytes(&self) -> u64 {
-        self.inner
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .bytes
+        self.lock().bytes
     }
 
-    /// The circuits whose values are kept.
+    /// The circuits whose values are kept, in the order of their digests.
     #[must_use]
     pub fn digests(&self) -> Vec<CircuitDigest> {
-        let inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
-        inner.slots.keys().copied().collect()
+        let inner = self.lock();
+        let mut digests = Vec::from_iter(inner.slots.iter().map(|(digest, _)| *digest));
+        digests.sort_unstable();
+        digests
+    }
+
+    /// The lock is the standard library's, because `parking_lot` cannot wait in a browser's WebAssembly.
+    fn lock(&self) -> MutexGuard<'_, Inner<V>> {
+        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -140,11 +131,10 @@ impl<V> KeyCache<V> {
 
 impl<V> Inner<V> {
     fn make_room(&mut self, kept: &CircuitDigest, others_max: u64) {
-        let own = self.slots.get(kept).map_or(0, |slot| slot.bytes);
+        let own = self.slots.peek(kept).map_or(0, |slot| slot.bytes);
         while self.bytes.saturating_sub(own) > others_max {
-            let others = self.slots.iter().filter(|(digest, _)| *digest != kept);
-            let oldest = others.min_by_key(|(_, slot)| slot.used_at);
-            let Some(oldest) = oldest.map(|(digest, _)| *digest) else {
+            let mut oldest_first = self.slots.iter().rev().map(|(digest, _)| *digest);
+            let Some(oldest) = oldest_first.find(|digest| digest != kept) else {
                 return;
             };
             self.remove(&oldest);
@@ -152,7 +142,7 @@ impl<V> Inner<V> {
     }
 
     fn remove(&mut self, digest: &CircuitDigest) {
-        if let Some(slot) = self.slots.remove(digest) {
+        if let Some(slot) = self.slots.pop(digest) {
             self.bytes = self.bytes.saturating_sub(slot.bytes);
         }
     }
