@@ -1,6 +1,7 @@
 //! A built plugin, as it can be uploaded.
 
 use std::fs;
+use std::io::Write as _;
 use std::path::Path;
 
 use sha2::{Digest as _, Sha256};
@@ -94,21 +95,13 @@ impl Component {
     /// # Errors
     /// [`Error::File`].
     pub fn write(&self, path: &Path) -> Result<(), Error> {
-        if let Some(folder) = path.parent() {
-            fs::create_dir_all(folder).map_err(|source| Error::File {
-                path: folder.to_owned(),
-                done: "made",
-                source,
-            })?;
-        }
-        let staged = path.with_extension(format!("wasm.{}", std::process::id()));
-        fs::write(&staged, &self.bytes)
-            .and_then(|()| fs::rename(&staged, path))
-            .map_err(|source| Error::File {
+        aureole_files::write(path, |file| file.write_all(&self.bytes)).map_err(|source| {
+            Error::File {
                 path: path.to_owned(),
                 done: "written",
                 source,
-            })
+            }
+        })
     }
 }
 
