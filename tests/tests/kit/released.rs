@@ -36,19 +36,13 @@ fn a_plugin_is_built_and_proved_with_the_sdk_that_the_program_carries() -> anyho
 fn the_lock_file_of_an_earlier_sdk_still_serves_a_locked_build() -> anyhow::Result<()> {
     let author = Author::new(None)?;
     run(&author, ".", "aureole plugin new port")?;
-    // Earlier SDKs ran wit-bindgen's macro, and had another version.
-    for (now, earlier) in [
-        ("[\"realloc\"]", "[\"macros\", \"realloc\"]"),
-        (concat!(env!("CARGO_PKG_VERSION"), "+port"), "0.1.0+port"),
-    ] {
-        author.edit("port/.aureole-sdk/Cargo.toml", now, earlier)?;
-    }
+    let version = concat!(env!("CARGO_PKG_VERSION"), "+port");
+    author.edit("port/.aureole-sdk/Cargo.toml", version, "0.1.0+port")?;
     run(&author, "port", "cargo update --workspace")?;
     run(&author, "port", "rm -r .aureole-sdk")?;
     for (flag, is_earlier) in [(" --locked", true), ("", false)] {
         run(&author, "port", &format!("aureole plugin build{flag}"))?;
         let lock = std::fs::read_to_string(author.path().join("port/Cargo.lock"))?;
-        assert_eq!(lock.contains("wit-bindgen-rust-macro"), is_earlier);
         assert_eq!(lock.contains("0.1.0+port"), is_earlier);
     }
     Ok(())

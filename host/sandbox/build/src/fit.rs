@@ -28,12 +28,6 @@ const WRAPPED_THREADS: [&str; 2] = [
     "halo2-wrapped = { workspace = true, features = [] }",
 ];
 
-/// The heading of the wrapper's dependencies for native builds, and one under which cargo ignores them.
-const NATIVE_TABLE: [&str; 2] = [
-    "[target.'cfg(not(target_arch = \"wasm32\"))'.dependencies]",
-    "[package.metadata.left-out]",
-];
-
 impl Workspace {
     /// The halo2 that a plugin's circuit is written for, if the plugin depends on one beside the SDK.
     ///
@@ -89,7 +83,7 @@ impl Workspace {
         let replacements = halo2.as_ref().map_or(&[][..], |halo2| &halo2.replacements);
         update(&path, &fitted(&manifest, replacements))?;
         let is_pse = halo2.as_ref().is_some_and(|it| it.family == Family::Pse);
-        switch_wrapper(sdk, WRAPPED_THREADS, is_pse)?;
+        fit_wrapper(sdk, is_pse)?;
         Ok(halo2)
     }
 }
@@ -120,32 +114,16 @@ fn fitted(manifest: &str, replacements: &[(&str, String)]) -> String {
     text
 }
 
-/// Earlier SDKs ran wit-bindgen's macro, and `--locked` also forbids cargo to remove packages from a lock file. So the
-/// SDK in the folder `sdk` asks for the macro in a locked build of a workspace, at `root`, that still lists it.
-/// Likewise the wrapper does without its native dependencies, if the lock file is older than those, and the SDK takes
-/// the version that the lock file has.
+/// In a locked build of the workspace at `root`, gives the SDK in the folder `sdk` the version that the lock file has.
+/// So a fresh clone still builds after a new release of `aureole`.
 pub(crate) fn follow_earlier_lock(sdk: &Path, root: &Path, locked: Locked) -> Result<(), Error> {
-    const MACRO: &str = "name = \"wit-bindgen-rust-macro\" version = \"0.61.";
-    const WITHOUT: &str = "[\"realloc\"]";
-    const WITH: &str = "[\"realloc\", \"macros\"]";
     let path = sdk.join("Cargo.toml");
     let Some(manifest) = files::read(&path)?.filter(|_| !sdk.is_symlink()) else {
         return Ok(());
     };
     let lock = files::read(&root.join("Cargo.lock"))?.unwrap_or_default();
-    // It then lists only the halo2 that it wraps.
-    let is_older = lock
-        .split("[[package]]")
-        .any(|it| it.contains("name = \"aureole-axiom\"") && it.matches("\"halo2").count() == 1);
-    switch_wrapper(sdk, NATIVE_TABLE, locked == Locked::Yes && is_older)?;
-    let manifest = with_version(
-        &manifest,
-        sdk_version(&lock).filter(|_| locked == Locked::Yes),
-    );
-    match locked == Locked::Yes && Vec::from_iter(lock.lines()).join(" ").contains(MACRO) {
-        true => update(&path, &manifest.replace(WITHOUT, WITH)),
-        false => update(&path, &manifest.replace(WITH, WITHOUT)),
-    }
+    let version = sdk_version(&lock).filter(|_| locked == Locked::Yes);
+    update(&path, &with_version(&manifest, version))
 }
 
 /// The SDK's version in a lock file, without the plugin's name that follows it.
@@ -175,10 +153,11 @@ fn with_version(manifest: &str, version: Option<&str>) -> String {
     lines.collect()
 }
 
-/// Gives the manifest of `aureole-axiom` its own text, or the other one.
-fn switch_wrapper(sdk: &Path, [own, other]: [&str; 2], to_other: bool) -> Result<(), Error> {
+/// Gives the manifest of `aureole-axiom` its own line for threads, or the one for PSE's fork.
+fn fit_wrapper(sdk: &Path, is_pse: bool) -> Result<(), Error> {
     let folder = sdk.join("plugins/axiom");
-    let (from, to) = if to_other { (own, other) } else { (other, own) };
+    let [own, pse] = WRAPPED_THREADS;
+    let (from, to) = if is_pse { (own, pse) } else { (pse, own) };
     match files::read(&folder.join("Cargo.toml"))? {
         Some(text) if text.contains(from) => write_manifest(&folder, &text.replace(from, to))
             .map_err(|error| failed(&folder, "written", error)),
@@ -262,14 +241,13 @@ fn write_manifest(folder: &Path, text: &str) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use super::{NATIVE_TABLE, WRAPPED_THREADS, fitted};
+    use super::{WRAPPED_THREADS, fitted};
 
     #[test]
-    fn the_wrappers_real_manifest_has_each_text_that_is_switched() {
+    fn the_wrappers_real_manifest_has_the_line_that_is_switched() {
         let manifest = include_str!("../../../../plugins/axiom/Cargo.toml");
-        for texts in [NATIVE_TABLE, WRAPPED_THREADS] {
-            assert_eq!(texts.map(|it| manifest.matches(it).count()), [1, 0]);
-        }
+        let counts = WRAPPED_THREADS.map(|line| manifest.matches(line).count());
+        assert_eq!(counts, [1, 0]);
     }
 
     #[test]

@@ -69,10 +69,6 @@ impl Workspace {
             return Ok(Vec::new());
         };
         let all = self.graph(package)?.packages;
-        // An older SDK does not tell the edits what a call is for.
-        is_wanted &= all
-            .iter()
-            .any(|it| it.name == "aureole-sdk" && graph::folder(it).join("src/stage.rs").exists());
         let mut found = Vec::new();
         for base in all.iter().filter(|it| it.name == NAME) {
             let version = base.version.to_string();

@@ -36,7 +36,6 @@ use self::tree::Tree;
 use self::update::Update;
 use crate::error::Error;
 use crate::files::Saved;
-use crate::flags::Goal;
 use crate::fork::{Halo2, SDK};
 use crate::limits::STACK_MIB_MAX;
 use crate::system::Variables;
@@ -115,11 +114,6 @@ impl Workspace {
         self.stack_bytes = stack_bytes(self.setting(package, "stack-mib"))?;
         self.has_system = self.switch(package, "system")?.unwrap_or(false);
         self.randomness_from(package)?;
-        // A plugin that keeps the SDK of 0.1.1 or earlier keeps its bytes too.
-        let sources = sdk.join("plugins/sdk/src");
-        if sources.is_dir() && !sources.join("heap.rs").exists() {
-            self.goal = Goal::Size;
-        }
         let dependencies = self.ported_dependencies(package);
         let _alone = self.lock()?;
         fit::follow_earlier_lock(sdk, self.root(), locked)?;

@@ -52,7 +52,7 @@ pub(super) fn put(folder: &Path, checkout: Option<&Path>) -> anyhow::Result<()> 
     // Before anything is written: it would be written into the checkout.
     let removed = if place.is_symlink() {
         fs::remove_file(&place)
-    } else if place.join("wit").is_symlink() {
+    } else if place.join("rust-toolchain.toml").is_symlink() {
         fs::remove_dir_all(&place)
     } else {
         Ok(())

@@ -12,11 +12,10 @@ use super::new::put;
 /// Paths in the repository and what stands there, listed by `build.rs`.
 const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sdk.rs"));
 
-/// What of a checkout is linked to. The SDK of an earlier release reads `wit`.
-const LINKED: [&str; 10] = [
+/// What of a checkout is linked to.
+const LINKED: [&str; 9] = [
     "Cargo.lock",
     "rust-toolchain.toml",
-    "wit",
     "plugins/ir",
     "plugins/bn254",
     "plugins/axiom",

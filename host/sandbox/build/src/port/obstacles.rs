@@ -76,14 +76,6 @@ impl Workspace {
         Ok((halo2, folder.to_owned()))
     }
 
-    /// A warning if the plugin links packages with code in C.
-    ///
-    /// # Errors
-    /// When cargo cannot resolve the dependencies.
-    pub fn warning_of_c(&self, package: &Package) -> Result<Option<String>, Error> {
-        Ok(of_c(&self.tree(package)?, package))
-    }
-
     /// A warning for each kind of dependency that is known not to compile for the sandbox.
     ///
     /// # Errors
