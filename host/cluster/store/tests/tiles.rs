@@ -8,7 +8,7 @@ use std::path::Path;
 
 use aureole_receipts::{
     Checkpoint, Digest, Head, Leaf, Log, SignerKey, TaskId, Tile, TileReader as _, Tree,
-    TrustedKeys, audit, tiles_of,
+    TrustedKeys, audit,
 };
 use aureole_store::{TileFolder, TileLog, TileLogError, Upkeep};
 
@@ -93,7 +93,15 @@ fn every_tile_of_every_size_that_the_log_had_can_be_read() {
     for size in [1, 5, 255, 256, 300, 512, 520] {
         let mut tiles = Log::new(&log, size);
         assert_eq!(tiles.root_at(size).unwrap(), tree(size).root());
-        for tile in tiles_of(size) {
+        let width = |index: u64| u16::try_from((size - index * 256).min(256)).unwrap();
+        let lowest = (0..size.div_ceil(256)).flat_map(|index| {
+            [
+                Tile::hashes(0, index, width(index)),
+                Tile::entries(index, width(index)),
+            ]
+        });
+        let above = (size >= 256).then(|| Tile::hashes(1, 0, u16::try_from(size / 256).unwrap()));
+        for tile in lowest.chain(above).map(Result::unwrap) {
             assert!(log.read(&tile).unwrap().is_some(), "{tile} of {size}");
         }
     }

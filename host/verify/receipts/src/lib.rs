@@ -32,7 +32,7 @@ pub use log::{Log, LogError, TileReader};
 pub use note::{Note, NoteError, NoteSignature};
 pub use proof::{ProofError, verify_consistency, verify_inclusion};
 pub use receipt::{MakeError, Opening, Receipt, ReceiptError, Verified};
-pub use tile::{Tile, TileError, TileKind, tiles_for_consistency, tiles_for_inclusion, tiles_of};
+pub use tile::{Tile, TileError, TileKind};
 pub use tree::{Head, Tree, TreeError};
 pub use trust::{TrustError, TrustedKeys};
 pub use writer::{Appended, TileBytes, Writer};

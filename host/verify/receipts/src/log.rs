@@ -16,8 +16,7 @@ use crate::{BundleError, Hash, ProofError, Tile, decode_bundle};
 /// Where tiles and entry bundles are kept: files, a database, a server of static files.
 ///
 /// An implementation returns the bytes stored under a name, or `None` for an unknown name. It must
-/// limit what it reads: a tile has at most 8,192 bytes, a bundle of leaves at most 49,920. With
-/// asynchronous storage, fetch the tiles of [`crate::tiles_for_inclusion`] first and pass a map.
+/// limit what it reads: a tile has at most 8,192 bytes, a bundle of leaves at most 49,920.
 pub trait TileReader {
     /// The error of a failed read.
     type Error: Error + 'static;

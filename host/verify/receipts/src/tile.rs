@@ -2,7 +2,6 @@
 //!
 //! A name always denotes a tile that some log can have, and has exactly one text form.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
@@ -10,7 +9,7 @@ use thiserror::Error;
 
 use crate::bundle::{decode_bundle, encode_bundle};
 use crate::limits::{HASH_BYTES, LEAVES_MAX, TILE_HEIGHT, TILE_LEVEL_MAX, TILE_WIDTH};
-use crate::range::{self, Range, Subtree};
+use crate::range::Subtree;
 
 /// Hashes of a full tile, for arithmetic on indexes.
 const WIDTH: u64 = TILE_WIDTH as u64;
@@ -199,13 +198,6 @@ impl TileKind {
             Self::Entries => size,
         }
     }
-
-    /// Level by level, then the entries: the order in which a log's tiles are listed.
-    fn all() -> impl Iterator<Item = Self> {
-        (0..=TILE_LEVEL_MAX)
-            .map(|level| Self::Hashes { level })
-            .chain([Self::Entries])
-    }
 }
 
 impl fmt::Display for Tile {
@@ -278,32 +270,4 @@ fn parse(text: &str) -> Option<Result<Tile, TileError>> {
         index = index.checked_mul(1000)?.checked_add(group)?;
     }
     Some(Tile::checked(kind, index, width))
-}
-
-/// Lists every tile and entry bundle of a log of a size, level by level from the left, the bundles
-/// last.
-pub fn tiles_of(size: u64) -> impl Iterator<Item = Tile> {
-    TileKind::all().flat_map(move |kind| {
-        let count = kind.units(size).div_ceil(WIDTH);
-        (0..count).filter_map(move |index| Tile::at(kind, index, size))
-    })
-}
-
-/// Lists the tiles that [`crate::Log::inclusion`] reads, so that they can be fetched before.
-pub fn tiles_for_inclusion(index: u64, size: u64) -> BTreeSet<Tile> {
-    tiles_under(&range::inclusion(index, size), size)
-}
-
-/// Lists the tiles that [`crate::Log::consistency`] reads, so that they can be fetched before.
-pub fn tiles_for_consistency(old: u64, new: u64) -> BTreeSet<Tile> {
-    tiles_under(&range::consistency(old, new), new)
-}
-
-fn tiles_under(ranges: &[Range], size: u64) -> BTreeSet<Tile> {
-    ranges
-        .iter()
-        .flat_map(|range| range.subtrees())
-        .filter_map(|subtree| Tile::holding(subtree, size))
-        .map(|(tile, _)| tile)
-        .collect()
 }

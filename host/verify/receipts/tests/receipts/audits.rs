@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use aureole_receipts::{
     AuditError, BundleError, Checkpoint, Hash, Head, Leaf, LeafError, LogError, ProofError, Tile,
-    audit, decode_bundle, encode_bundle, tiles_of,
+    audit, decode_bundle, encode_bundle,
 };
 use proptest::prelude::*;
 
-use crate::kit::{checkpoint, hashes, heads, leaf, written};
+use crate::kit::{checkpoint, hashes, heads, leaf, tiles_of, written};
 
 type Tiles = BTreeMap<Tile, Vec<u8>>;
 type AuditFailure = AuditError<std::convert::Infallible>;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 
+use aureole_receipts::limits::TILE_LEVEL_MAX;
 use aureole_receipts::{
     Checkpoint, Digest, Hash, Head, Leaf, Opening, Salt, SignerKey, TaskId, Tile, TileKind,
     TileReader, Tree, TrustedKeys, Writer, commit, encode_bundle,
@@ -92,6 +93,19 @@ pub(crate) fn written(leaves: impl IntoIterator<Item = Leaf>) -> (Writer, BTreeM
     }
     tiles.extend(writer.partials().into_iter().map(|t| (t.tile, t.bytes)));
     (writer, tiles)
+}
+
+/// Every tile and entry bundle that the specification gives a log of this size, level by level, the bundles last.
+pub(crate) fn tiles_of(size: u64) -> impl Iterator<Item = Tile> {
+    let places = |units: u64| {
+        let width = move |index: u64| u16::try_from((units - index * 256).min(256)).unwrap();
+        (0..units.div_ceil(256)).map(move |index| (index, width(index)))
+    };
+    let hashes = (0..=TILE_LEVEL_MAX).flat_map(move |level| {
+        let units = size.checked_shr(8 * u32::from(level)).unwrap_or(0);
+        places(units).map(move |(index, width)| Tile::hashes(level, index, width).unwrap())
+    });
+    hashes.chain(places(size).map(|(index, width)| Tile::entries(index, width).unwrap()))
 }
 
 /// All tiles of all sizes of one log, cut by the specification's formula from every hash.

@@ -7,8 +7,8 @@ use std::sync::LazyLock;
 
 use aureole_receipts::limits::TILES_KEPT;
 use aureole_receipts::{
-    Hash, Head, Leaf, Log, LogError, ProofError, Tile, TileReader, tiles_for_consistency,
-    tiles_for_inclusion, verify_consistency, verify_inclusion,
+    Hash, Head, Leaf, Log, LogError, ProofError, Tile, TileReader, verify_consistency,
+    verify_inclusion,
 };
 use proptest::prelude::*;
 
@@ -257,7 +257,8 @@ fn where_a_partial_tile_is_gone_the_full_one_stands_in() {
         Tile::hashes(0, 1, 256),
         Tile::hashes(1, 0, 256),
     ];
-    let tiles = fetched(full.into_iter().map(Result::unwrap));
+    let with_bytes = |tile: Tile| (tile, BIG.shelf.read(&tile).unwrap().unwrap());
+    let tiles = BTreeMap::from(full.map(Result::unwrap).map(with_bytes));
     for size in [1, 255, 300, 511] {
         let mut log = Log::new(&tiles, size);
         assert_eq!(log.root_at(size).unwrap(), at(&BIG.heads, size).root);
@@ -267,21 +268,14 @@ fn where_a_partial_tile_is_gone_the_full_one_stands_in() {
     }
 }
 
-/// The tiles named, from the large log.
-fn fetched(names: impl IntoIterator<Item = Tile>) -> BTreeMap<Tile, Vec<u8>> {
-    let bytes = |tile: Tile| Some((tile, BIG.shelf.read(&tile).unwrap()?));
-    names.into_iter().filter_map(bytes).collect()
-}
-
 proptest! {
     #[test]
-    fn larger_logs_prove_inclusion_from_the_tiles_named(
+    fn larger_logs_prove_inclusion(
         size in 1..=LARGE, seed: u64, place: usize, bit in 0_usize..256,
     ) {
         let index = seed % size;
         let head = at(&BIG.heads, size);
-        let tiles = fetched(tiles_for_inclusion(index, size));
-        let mut proof = Log::new(&tiles, size).inclusion(index).unwrap();
+        let mut proof = Log::new(&BIG.shelf, size).inclusion(index).unwrap();
         let leaf = at(&BIG.hashes, index);
         prop_assert_eq!(verify_inclusion(leaf, index, &proof, head), Ok(()));
         prop_assert!(verify_inclusion(&flip(leaf, bit), index, &proof, head).is_err());
@@ -293,13 +287,12 @@ proptest! {
     }
 
     #[test]
-    fn larger_logs_prove_consistency_from_the_tiles_named(
+    fn larger_logs_prove_consistency(
         new in 1..=LARGE, seed: u64, place: usize, bit in 0_usize..256,
     ) {
         let old = seed % (new + 1);
         let (earlier, later) = (at(&BIG.heads, old), at(&BIG.heads, new));
-        let tiles = fetched(tiles_for_consistency(old, new));
-        let mut proof = Log::new(&tiles, new).consistency(old).unwrap();
+        let mut proof = Log::new(&BIG.shelf, new).consistency(old).unwrap();
         prop_assert_eq!(verify_consistency(earlier, later, &proof), Ok(()));
         if !proof.is_empty() {
             let place = place % proof.len();

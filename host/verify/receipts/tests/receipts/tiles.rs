@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use aureole_receipts::limits::{LEAVES_MAX, TILE_LEVEL_MAX};
-use aureole_receipts::{
-    BundleError, Tile, TileError, TileKind, decode_bundle, encode_bundle, tiles_of,
-};
+use aureole_receipts::{BundleError, Tile, TileError, TileKind, decode_bundle, encode_bundle};
 use proptest::prelude::*;
+
+use crate::kit::tiles_of;
 
 #[test]
 fn paths_are_the_specifications() {

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use aureole_receipts::{Hash, Leaf, Tile, TileReader, Tree, Writer, tiles_of};
+use aureole_receipts::{Hash, Leaf, Tile, TileReader, Tree, Writer};
 
-use crate::kit::{ReferenceTiles, hashes, leaf, tree, written};
+use crate::kit::{ReferenceTiles, hashes, leaf, tiles_of, tree, written};
 
 #[test]
 fn at_every_size_the_tiles_are_those_of_the_specification() {
