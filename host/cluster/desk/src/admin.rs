@@ -390,7 +390,7 @@ pub(super) fn key_view(key: &KeyRecord) -> rest::Key {
 }
 
 /// Converts an entry of the audit trail into the API's form.
-pub fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
+pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
     let (subject, detail) = match &entry.act {
         Act::TenantPut {
             weight,

@@ -58,7 +58,7 @@ impl Desk {
     ///
     /// # Errors
     /// The archive cannot be read, or an erased task's row is damaged.
-    pub async fn archived_task(&self, id: TaskId) -> Result<Option<ArchivedTask>, Problem> {
+    pub(crate) async fn archived_task(&self, id: TaskId) -> Result<Option<ArchivedTask>, Problem> {
         // Before the archive: the ledger drops an erasure once the archive has it.
         let erased_at = self
             .coordinator

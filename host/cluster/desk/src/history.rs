@@ -27,7 +27,7 @@ const COPIES_LEVEL: u32 = 13;
 
 /// How long a reader waits for this coordinator's copy of the archive. Missed batches arrive within
 /// milliseconds; a whole history may take minutes, and callers should not hang for that.
-pub const COPY_PATIENCE: Duration = Duration::from_secs(3);
+pub(crate) const COPY_PATIENCE: Duration = Duration::from_secs(3);
 
 /// Further room for finished tasks in a cluster with copies, unless writes fail. A cluster from
 /// before there were copies has `buffer_tasks` in its ledger, and must go on proving in its upgrade.
@@ -129,7 +129,7 @@ impl History {
     }
 
     /// Records whether writes to the archive fail, for the health check.
-    pub fn set_writes_fail(&self, fail: bool) {
+    pub(crate) fn set_writes_fail(&self, fail: bool) {
         *self.0.failed_write.lock() = fail.then(Instant::now);
     }
 

@@ -165,7 +165,7 @@ impl Desk {
     }
 
     /// Builds a task's document. It never contains the input.
-    pub async fn task_view(&self, entry: &TaskEntry) -> Result<rest::Task, Problem> {
+    pub(crate) async fn task_view(&self, entry: &TaskEntry) -> Result<rest::Task, Problem> {
         let record = &entry.record;
         let labels = entry.labels.iter().map(|label| {
             let (name, value) = label.parts();

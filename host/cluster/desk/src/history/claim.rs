@@ -31,7 +31,7 @@ impl History {
     ///
     /// # Errors
     /// [`UnusableArchive`]: the leader must not write to the archive now.
-    pub async fn claim(&self, coordinator: &Coordinator) -> Result<(), UnusableArchive> {
+    pub(crate) async fn claim(&self, coordinator: &Coordinator) -> Result<(), UnusableArchive> {
         if !self.is_shared() {
             return Ok(());
         }
