@@ -12,7 +12,7 @@ use crate::random::Random;
 /// Where a coordinator keeps its log, below its data.
 pub const LOG: &str = "raft/log";
 
-/// Bytes of a sector of a coordinator's log, whose form is told in `host/cluster/coordinator/src/log/sectors.rs`.
+/// Bytes of a sector of a coordinator's log, whose form is told in `host/cluster/consensus/src/log/sectors.rs`.
 const SECTOR_BYTES: usize = 512;
 
 /// Where a sector says to which record it belongs, big endian.

@@ -95,7 +95,7 @@ impl MemberSlot {
     }
 
     pub(crate) fn folder(&self) -> &PathBuf {
-        &self.config.dir
+        &self.config.consensus.dir
     }
 
     /// The coordinator that runs here. Callers must not keep it across a crash.
@@ -105,7 +105,7 @@ impl MemberSlot {
 
     fn config_of_life(&self, life: u64) -> Config {
         let mut config = self.config.clone();
-        if let Some(simulation) = &mut config.simulation {
+        if let Some(simulation) = &mut config.consensus.simulation {
             simulation.seed = simulation.seed.wrapping_add(life);
         }
         config
@@ -114,7 +114,9 @@ impl MemberSlot {
 
 impl std::fmt::Debug for MemberSlot {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_tuple("Seat").field(&self.config.node_id).finish()
+        f.debug_tuple("Seat")
+            .field(&self.config.consensus.node_id)
+            .finish()
     }
 }
 

@@ -96,12 +96,12 @@ impl World {
         let mut seats = BTreeMap::new();
         for id in 1..=plan.members {
             let mut config = Config::new(id, folder.path().join(name(id)));
-            config.address = address(id);
-            config.founding = Founding::Founders(founders.clone());
-            config.snapshot_every = plan.snapshot_every;
+            config.consensus.address = address(id);
+            config.consensus.founding = Founding::Founders(founders.clone());
+            config.consensus.snapshot_every = plan.snapshot_every;
             // A thousand lives apart from each other.
             let seed = plan.seed.wrapping_mul(1 << 20).wrapping_add(id << 10);
-            config.simulation = Some(Simulation { seed });
+            config.consensus.simulation = Some(Simulation { seed });
             let seat = MemberSlot::new(config, depot.clone(), time.clone(), chronicle.clone());
             let seat = Arc::new(seat);
             seats.insert(id, Arc::clone(&seat));

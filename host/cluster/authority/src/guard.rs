@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use aureole_coordinator::Requester;
+use aureole_consensus::Requester;
 use aureole_ledger::Revoked;
 use tonic::codegen::http;
 use tonic::service::Interceptor;

@@ -6,7 +6,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_coordinator::{Dial, DialError, MemberTls};
+use aureole_channels::{Dial, DialError};
+use aureole_consensus::MemberTls;
 use aureole_gateway::limits;
 use aureole_ledger::{CertificateId, Denylist};
 use futures::{Stream, StreamExt as _};

@@ -33,16 +33,14 @@ mod service;
 mod spread;
 mod uploads;
 
+pub use aureole_consensus::StorageFault;
 pub use client::PeerError;
 pub use collect::{
     CollectError, CollectedReport, Collector, MemberCollected, Roots, RootsError,
     collect_everywhere,
 };
 pub use direct::DirectService;
-pub(crate) use keeper::UpkeepWatch;
-pub use keeper::{
-    ArchivedBlobs, ArchivedPage, BlobMaintainer, BlobMaintainerConfig, StorageFault, Upkeep,
-};
+pub use keeper::{ArchivedBlobs, ArchivedPage, BlobMaintainer, BlobMaintainerConfig, Upkeep};
 pub use keys::{InputStatus, KeyRing, KeysError};
 pub use limits::COLLECTED_LISTED_MAX;
 pub use moving::{MoveError, move_blobs};

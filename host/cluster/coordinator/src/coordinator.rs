@@ -1,7 +1,6 @@
 //! A coordinator: one member of the Raft group, with its public interface.
 
 mod claims;
-mod compaction;
 mod faults;
 
 use std::fmt;
@@ -12,6 +11,10 @@ use aureole_api::internal::v1::members_server::MembersServer;
 use aureole_api::internal::v1::raft_server::RaftServer;
 use aureole_api::internal::v1::workers_server::WorkersServer;
 use aureole_api::leader::Redirect;
+use aureole_consensus::{
+    Clock, ClusterStatus, Consensus, DiskUse, Event, LeaderWatch, MayBeStale, MemberError, Members,
+    MembersService, ProposeError, RaftService, StartError,
+};
 use aureole_ledger::{
     Act, Ceiling, Command, Digest, Millis, Outcome, PluginBackends, Stage, State, StateError,
     TaskId, TaskRecord, TenantId, WorkerId, WorkerView,
@@ -27,22 +30,14 @@ use tokio_util::sync::CancellationToken;
 pub use self::claims::ClaimError;
 use crate::Dial;
 use crate::blobs::{InputStatus, KeyRing, Links, Membership, Upkeep};
-use crate::config::{Clock, Config};
-use crate::events::Event;
+use crate::config::Config;
 use crate::fallbacks::Fallbacks;
-use crate::group::{LeaderWatch, MayBeStale};
 use crate::hub::{Hub, WorkerStatus};
 use crate::inner::Inner;
-use crate::leadership;
-use crate::limits::MESSAGE_BYTES_MAX;
-use crate::members::{AuditRecorder, ClusterStatus, MemberError, MembersService, Origin, Verb};
-use crate::network::RaftService;
+use crate::parts::Parts;
 use crate::placement::Placement;
 use crate::planner;
-use crate::proposer::ProposeError;
-use crate::raft::Metrics;
 use crate::stalls::StallDetector;
-use crate::start::{self, StartError, Started};
 use crate::traces::TraceContexts;
 use crate::verify::{InputKeys, SharedVerifier, Verifier};
 use crate::workers::WorkersService;
@@ -54,15 +49,6 @@ pub struct TaskView {
     pub task: TaskRecord,
     /// The running attempt's stage, if its worker reported one to this leader.
     pub stage: Option<Stage>,
-}
-
-/// The sizes of a member's files, in bytes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct DiskUse {
-    /// The Raft log.
-    pub log_bytes: u64,
-    /// The newest snapshot.
-    pub snapshot_bytes: u64,
 }
 
 /// One member of the group. Cheap to clone; all clones are one member.
@@ -86,10 +72,10 @@ impl fmt::Debug for Coordinator {
 impl Coordinator {
     /// Starts a member.
     ///
-    /// With [`Founding::Alone`], it returns when this member is the leader and has applied its
+    /// With [`crate::Founding::Alone`], it returns when this member is the leader and has applied its
     /// whole log. The first start in a folder creates a group of one; later starts continue it.
     /// Otherwise it returns at once, and the group forms while the services of
-    /// [`Self::raft_service`] and [`Self::members_service`] are reachable at `config.address`.
+    /// [`Self::raft_service`] and [`Self::members_service`] are reachable at its address.
     /// Leases from before a restart stay valid, and their workers have one lease period after the
     /// election to reconnect.
     ///
@@ -104,44 +90,23 @@ impl Coordinator {
         clock: Arc<dyn Clock>,
         dial: Arc<dyn Dial>,
     ) -> Result<Self, StartError> {
-        let Started {
-            runtime,
-            group,
-            facts,
-            leader,
-            proposer,
-            reads,
-        } = start::member(&config, clock, dial).await?;
-        let clock = Arc::clone(&group.clock);
+        let consensus = Consensus::start(&config.consensus, clock, dial).await?;
         let verifier = Arc::new(SharedVerifier::new(verifier));
-        if config.simulation.is_none() {
-            runtime.handle().spawn(leadership::drive(
-                Arc::clone(&group),
-                Arc::downgrade(&verifier),
-                Handle::current(),
-                config.hang_timeout,
-            ));
-        }
+        let parts = Arc::new(Parts::new(&verifier));
+        consensus.watch_health(parts.clone());
         let inner = Arc::new(Inner {
             folder: OnceLock::new(),
-            audit: AuditRecorder::new(Arc::clone(&group), proposer.clone(), Arc::clone(&clock)),
-            clock,
-            facts,
             hub: Hub::default(),
             placement: Placement::default(),
             stalls: StallDetector::default(),
             traces: TraceContexts::default(),
             proof_locks: Arc::default(),
             fallbacks: Fallbacks::default(),
-            proposer,
             depot,
             verifier,
             keys,
-            upkeep: Arc::clone(&group.fitness.upkeep),
-            group,
-            reads,
-            leader,
-            runtime,
+            parts,
+            consensus,
             config,
         });
         let stop = CancellationToken::new();
@@ -183,7 +148,7 @@ impl Coordinator {
     /// # Errors
     /// [`ProposeError::Level`], which names the member that does not.
     pub fn permits(&self, level: u32) -> Result<(), ProposeError> {
-        self.inner.group.permits(level)
+        self.inner.consensus.permits(level)
     }
 
     /// Records an administrative act that happened on this member. The act itself has already
@@ -197,7 +162,7 @@ impl Coordinator {
     /// # Errors
     /// Why the leader did not confirm it. It may still have taken effect.
     pub async fn enact(&self, act: Act, actor: &str) -> Result<(), String> {
-        self.inner.audit.record(act, actor).await
+        self.inner.consensus.record(act, actor).await
     }
 
     /// Remembers the trace of a task that is about to be submitted, if it has one. Its leases and
@@ -211,17 +176,17 @@ impl Coordinator {
     /// Returns the time for a command: steady, and never behind the ledger's time. Must not be
     /// called within [`Self::read`].
     pub fn now(&self) -> Millis {
-        self.inner.clock.now()
+        self.inner.consensus.now()
     }
 
     /// Reads the applied state. `look` must be quick, because nothing is applied while it runs.
     pub fn read<R>(&self, look: impl FnOnce(&State) -> R) -> R {
-        self.inner.facts.read(look)
+        self.inner.consensus.read(look)
     }
 
     /// Subscribes to future changes. A receiver that is too slow misses some and gets `Lagged`.
     pub fn subscribe(&self) -> broadcast::Receiver<Event> {
-        self.inner.facts.subscribe()
+        self.inner.consensus.subscribe()
     }
 
     /// Returns the attempt and stage of a running task, if its worker reported them.
@@ -322,7 +287,7 @@ impl Coordinator {
 
     /// Returns the log of accepted proofs on this member's disk.
     pub fn log(&self) -> &Arc<TileLog> {
-        &self.inner.facts.log
+        self.inner.consensus.proof_log()
     }
 
     /// Waits until a majority confirms that this member leads, and [`Self::read`] shows everything
@@ -332,7 +297,7 @@ impl Coordinator {
     /// [`ProposeError::NotLeader`], also when too few members answer within a second, and
     /// [`ProposeError::Stopped`].
     pub async fn linearizable(&self) -> Result<(), ProposeError> {
-        self.inner.reads.linearizable().await
+        self.inner.consensus.linearizable().await
     }
 
     /// Waits until everything that was committed before this call is applied here. Works on any
@@ -343,12 +308,12 @@ impl Coordinator {
     /// [`MayBeStale`]: there is no leader, the leader does not answer, or this member does not catch up in half a
     /// minute.
     pub async fn caught_up(&self) -> Result<(), MayBeStale> {
-        self.inner.group.caught_up().await
+        self.inner.consensus.caught_up().await
     }
 
     /// Says whether this member leads the group and accepts commands.
     pub fn is_leading(&self) -> bool {
-        self.inner.group.leads()
+        self.inner.consensus.leads()
     }
 
     /// Returns whether this member is the leader and has applied everything that was committed
@@ -360,101 +325,89 @@ impl Coordinator {
 
     /// Returns a watch on the current leader, as far as this member knows it.
     pub fn leader(&self) -> LeaderWatch {
-        self.inner.leader.clone()
+        self.inner.consensus.leader().clone()
     }
 
     /// Connects blob and key replication to the members and to the ledger. Call it once, right
     /// after the start. Until then, every write fails for lack of a majority.
     pub fn attach(&self, links: &Links, keys: &KeyRing) {
-        let (me, metrics) = (self.id(), self.inner.group.raft.metrics());
+        let me = self.id();
+        let members = self.inner.consensus.members();
         links.attach(move || {
-            let metrics = metrics.borrow();
-            let membership = metrics.membership_config.membership();
+            let Members { voters, addresses } = members.now();
             Membership {
                 me,
-                voters: membership.get_joint_config().clone(),
-                addresses: membership
-                    .nodes()
-                    .map(|(id, member)| (*id, member.address.clone()))
-                    .collect(),
+                voters,
+                addresses,
             }
         });
-        keys.attach_disk(Arc::clone(&self.inner.group.fitness));
-        let facts = Arc::clone(&self.inner.facts);
-        keys.attach(move |task, input| facts.read(|state| InputStatus::of(state, task, input)));
+        keys.attach_disk(Arc::clone(self.inner.consensus.health()));
+        let ledger = self.inner.consensus.reader();
+        keys.attach(move |task, input| ledger.read(|state| InputStatus::of(state, task, input)));
     }
 
     /// Lets the members' service report what this member's disk lacks. Only the first call counts.
     pub(crate) fn attach_upkeep(&self, upkeep: watch::Receiver<Upkeep>) {
-        let _ = self.inner.upkeep.set(upkeep);
+        self.inner.parts.attach_upkeep(upkeep);
     }
 
     /// Returns how many members the group has, as far as this one knows.
     pub fn member_count(&self) -> usize {
-        let metrics = self.inner.group.raft.metrics();
-        let metrics = metrics.borrow();
-        metrics.membership_config.membership().nodes().count()
+        self.inner.consensus.members().now().addresses.len()
     }
 
     /// Waits until this member belongs to a group, because the group was founded or has added it.
     pub(crate) async fn wait_for_group(&self) {
-        let mut metrics = self.inner.group.raft.metrics();
-        let known = |metrics: &Metrics| {
-            let membership = metrics.membership_config.membership();
-            membership.nodes().next().is_some()
-        };
-        // An error means that Raft has ended, and then the upkeep is stopped too.
-        drop(metrics.wait_for(known).await);
+        self.inner.consensus.members().until_joined().await;
     }
 
     /// Returns this member's id.
     pub fn id(&self) -> u64 {
-        self.inner.group.identity.member
+        self.inner.consensus.id()
     }
 
     /// Returns the service for the other members. Only they may reach it.
     pub fn raft_service(&self) -> RaftServer<RaftService> {
-        RaftServer::new(RaftService::new(Arc::clone(&self.inner.group)))
-            .max_decoding_message_size(MESSAGE_BYTES_MAX)
-            .max_encoding_message_size(MESSAGE_BYTES_MAX)
+        self.inner.consensus.raft_service()
     }
 
     /// Returns the service for operators, which members pass on to the leader.
     pub fn members_service(&self) -> MembersServer<MembersService> {
-        MembersServer::new(MembersService::new(
-            Arc::clone(&self.inner.group),
-            Arc::clone(&self.inner.facts),
-            self.inner.audit.clone(),
-            Arc::clone(&self.inner.upkeep),
-        ))
+        self.inner.consensus.members_service()
     }
 
     /// Returns Raft's high-priority runtime. The internal listener should run on it, because it
     /// receives the leader's heartbeats. Do not give it long work.
     pub fn raft_runtime(&self) -> Handle {
-        self.inner.runtime.handle().clone()
+        self.inner.consensus.runtime().clone()
     }
 
     /// Returns the state of the group as the leader sees it, or as this member does without a
     /// leader.
     pub async fn status(&self) -> ClusterStatus {
-        self.inner.group.status(false).await
+        self.inner.consensus.status().await
     }
 
     /// Returns the state of the group from this member's own view.
     pub fn standing(&self) -> ClusterStatus {
-        ClusterStatus::of(&self.inner.group)
+        self.inner.consensus.standing()
     }
 
     /// Returns the sizes of this member's log and snapshot. Blocks for two system calls.
     pub fn disk_use(&self) -> DiskUse {
-        let dir = &self.inner.config.dir;
-        // A missing file counts as empty.
-        let bytes = |name| std::fs::metadata(dir.join(name)).map_or(0, |file| file.len());
-        DiskUse {
-            log_bytes: bytes(crate::log::FILE),
-            snapshot_bytes: bytes(crate::snapshot::FILE),
-        }
+        self.inner.consensus.disk_use()
+    }
+
+    /// Writes a snapshot of everything applied so far, and waits for it.
+    ///
+    /// # Errors
+    /// [`ProposeError::Stopped`] when the member stopped, or its disk stays full for half a minute.
+    pub async fn compact(&self) -> Result<(), ProposeError> {
+        self.inner.consensus.compact().await
+    }
+
+    pub(crate) fn consensus(&self) -> &Consensus {
+        &self.inner.consensus
     }
 
     /// Adds a member, which must be running, empty and reachable at host:port. It becomes a learner,
@@ -464,8 +417,7 @@ impl Coordinator {
     /// # Errors
     /// [`MemberError`]. After [`MemberError::Behind`] it is a learner: call again.
     pub async fn add_member(&self, id: u64, address: &str) -> Result<ClusterStatus, MemberError> {
-        let address = address.to_owned();
-        self.member_verb(Verb::Add { id, address }).await
+        self.inner.consensus.add_member(id, address).await
     }
 
     /// Removes a member, alive or dead.
@@ -473,7 +425,7 @@ impl Coordinator {
     /// # Errors
     /// [`MemberError`].
     pub async fn remove_member(&self, id: u64) -> Result<ClusterStatus, MemberError> {
-        self.member_verb(Verb::Remove { id }).await
+        self.inner.consensus.remove_member(id).await
     }
 
     /// Makes another member the leader. Proposals wait for the fraction of a second that it takes.
@@ -481,42 +433,20 @@ impl Coordinator {
     /// # Errors
     /// [`MemberError`]. No data is lost in any case.
     pub async fn transfer_leader(&self, id: u64) -> Result<ClusterStatus, MemberError> {
-        self.member_verb(Verb::Transfer { id }).await
+        self.inner.consensus.transfer_leader(id).await
     }
 
     /// Hands leadership to the best other voter, if this member leads. Only for a shutdown, because it knows no pause
     /// and takes even an unfit successor. A failure only costs an election.
     pub async fn step_aside(&self) {
-        let Some(heir) = self.inner.group.successor_at_shutdown().await else {
-            return;
-        };
-        tracing::info!(heir, "handing leadership to another member");
-        if let Err(error) = self.transfer_leader(heir).await {
-            tracing::warn!(%error, heir, "could not hand leadership to another member");
-        }
-    }
-
-    /// Carries out a change, or forwards it. It completes even if the caller goes away. It is not
-    /// recorded as a person's act, because no certificate was shown for it.
-    async fn member_verb(&self, verb: Verb) -> Result<ClusterStatus, MemberError> {
-        let group = Arc::clone(&self.inner.group);
-        let done = self
-            .inner
-            .runtime
-            .handle()
-            .spawn(async move { group.carry_out(verb, &Origin::default()).await.0 });
-        done.await.unwrap_or_else(|error| {
-            Err(MemberError::Stopped {
-                reason: error.to_string(),
-            })
-        })
+        self.inner.consensus.step_aside().await;
     }
 
     /// Waits until this member has stopped, and returns the reason: a shutdown, a failed disk,
     /// another process with its id, or a command that this build does not know. A stopped member
     /// acknowledges nothing, so the process should exit.
     pub async fn stopped(&self) -> String {
-        self.inner.group.halt.stopped(&self.inner.group.raft).await
+        self.inner.consensus.stopped().await
     }
 
     /// Stops granting leases, as the first step of a shutdown. Running tasks may still complete.
@@ -544,7 +474,7 @@ impl Coordinator {
         {
             tracing::error!(%error, "the scheduler failed while it stopped");
         }
-        self.inner.group.halt.end(&self.inner.group.raft).await;
+        self.inner.consensus.shutdown().await;
     }
 }
 

@@ -43,7 +43,7 @@ impl Inner {
             Ok(Some(assignment)) => {
                 // The lease may have ended while its key was fetched. Check and send under the
                 // state's lock, so that a later cancellation reaches the worker after the lease.
-                let sent = self.facts.read(|state| {
+                let sent = self.consensus.read(|state| {
                     state.task(&attempt.task)?.lease_of(attempt.attempt)?;
                     Some(self.hub.hand_over(&attempt, &worker, assignment))
                 });
@@ -62,7 +62,7 @@ impl Inner {
         tracing::warn!(task = %attempt.task, attempt = attempt.attempt, worker = %worker,
             code = problem.code, detail = problem.detail, "a task could not be sent to its worker");
         let AttemptRef { task, attempt } = attempt;
-        let now = self.clock.now();
+        let now = self.consensus.now();
         let command = Command::from(FailAttempt {
             task,
             attempt,
@@ -82,12 +82,12 @@ impl Inner {
         attempt: AttemptRef,
     ) -> Result<Option<v1::Assignment>, Undeliverable> {
         // Read before the state is locked: the clock locks it too, and a waiting writer would then block both.
-        let now = self.clock.now();
+        let now = self.consensus.now();
         let allowance = self
-            .facts
+            .consensus
             .read(|state| self.allowance(state, attempt, now))?;
         let backends = self.placement.backends();
-        let found = self.facts.read(|state| {
+        let found = self.consensus.read(|state| {
             let task = state.task(&attempt.task)?;
             let lease = task.lease_of(attempt.attempt)?;
             let backend = state.plugin_of(&task.kind).and_then(|it| backends.get(&it));
@@ -169,7 +169,7 @@ impl Inner {
     /// Records the task's time in the queue as a span, from its submission or from the end of the
     /// previous attempt.
     fn record_queue_span(&self, attempt: AttemptRef, trace: &str) {
-        let times = self.facts.read(|state| {
+        let times = self.consensus.read(|state| {
             let task = state.task(&attempt.task)?;
             let lease = task.lease_of(attempt.attempt)?;
             let ends = task.attempts.iter().filter_map(|attempt| attempt.ended_at);

@@ -103,7 +103,7 @@ impl Inner {
     pub(crate) fn count_success(&self, worker: &WorkerId, task: &TaskId, now: Millis) {
         if self.hub.failures(worker, |it| it.clear(now)) == Some(true) {
             tracing::info!(%worker, "a worker that was set aside has completed a task");
-            self.facts.wake.notify_one();
+            self.consensus.changes().notify_one();
         }
         let failed = self.failed_attempts(task);
         for failed in failed.iter().filter(|failed| failed.worker != *worker) {
@@ -117,18 +117,18 @@ impl Inner {
     }
 
     pub(crate) fn forget_failures(&self, worker: &WorkerId) {
-        let now = self.clock.now();
+        let now = self.consensus.now();
         self.hub.failures(worker, |it| it.clear(now));
-        self.facts.wake.notify_one();
+        self.consensus.changes().notify_one();
     }
 
     /// Returns a task's attempts that ended as attempts on a broken worker do.
     fn failed_attempts(&self, task: &TaskId) -> Vec<Attempt> {
         let counts = |it: &&Attempt| code(it) == WORKER_FAILED || SUSPICIOUS.contains(&code(it));
         // While the leader's storage failed too, the fault was not the worker's.
-        let failed_at = self.upkeep.get().and_then(|it| it.borrow().fault_seen_at);
+        let failed_at = self.parts.upkeep().and_then(|upkeep| upkeep.fault_seen_at);
         let is_excused = |it: &Attempt| it.outage().is_some() && failed_at >= Some(it.leased_at);
-        self.facts.read(|state| {
+        self.consensus.read(|state| {
             let attempts = state.task(task).into_iter().flat_map(|task| &task.attempts);
             attempts
                 .filter(counts)
@@ -139,12 +139,12 @@ impl Inner {
     }
 
     fn blame(&self, task: TaskId, failed: &Attempt) {
-        let at = failed.ended_at.unwrap_or_else(|| self.clock.now());
+        let at = failed.ended_at.unwrap_or_else(|| self.consensus.now());
         self.count(&failed.worker, task, code(failed), at);
     }
 
     fn count(&self, worker: &WorkerId, task: TaskId, code: &str, at: Millis) {
-        let now = self.clock.now();
+        let now = self.consensus.now();
         let paused = self
             .hub
             .failures(worker, |it| it.count(task, code, at, now));

@@ -3,23 +3,18 @@
 use std::sync::{Arc, OnceLock};
 
 use aureole_api::internal::v1;
+use aureole_consensus::{Consensus, ProposeError};
 use aureole_ledger::{AttemptRef, Command, Outcome};
 use aureole_store::SharedBlobs;
 
-use crate::blobs::UpkeepWatch;
-use crate::clock::LedgerClock;
 use crate::command_metrics::{CommandSummary, count_times};
 use crate::config::Config;
 use crate::fallbacks::Fallbacks;
-use crate::group::{Group, LeaderWatch, Reads};
 use crate::hub::Hub;
-use crate::machine::Facts;
-use crate::members::AuditRecorder;
+use crate::parts::Parts;
 use crate::placement::Placement;
 use crate::proof_locks::ProofLocks;
-use crate::proposer::{ProposeError, Proposer};
 use crate::receipts::CopyCheck;
-use crate::runtime::RaftRuntime;
 use crate::stalls::StallDetector;
 use crate::traces::TraceContexts;
 use crate::verify::{InputKeys, SharedVerifier};
@@ -29,26 +24,18 @@ pub(crate) struct Inner {
     /// Whether the member's folder is a copy. Set when its signer is made.
     pub(crate) folder: OnceLock<Arc<CopyCheck>>,
     pub(crate) config: Config,
-    pub(crate) clock: Arc<LedgerClock>,
-    pub(crate) facts: Arc<Facts>,
     pub(crate) hub: Hub,
     pub(crate) placement: Placement,
     pub(crate) stalls: StallDetector,
     pub(crate) traces: TraceContexts,
     pub(crate) proof_locks: Arc<ProofLocks>,
     pub(crate) fallbacks: Fallbacks,
-    pub(crate) proposer: Proposer,
-    pub(crate) audit: AuditRecorder,
     pub(crate) depot: SharedBlobs,
     pub(crate) verifier: Arc<SharedVerifier>,
     pub(crate) keys: Arc<dyn InputKeys>,
-    pub(crate) group: Arc<Group>,
-    pub(crate) reads: Reads,
-    pub(crate) leader: LeaderWatch,
-    /// The counters of this member's disk upkeep.
-    pub(crate) upkeep: UpkeepWatch,
-    /// The last field, because its tasks must end after all other users of this member.
-    pub(crate) runtime: RaftRuntime,
+    pub(crate) parts: Arc<Parts>,
+    /// The last field, because Raft's tasks must end after all other users of this member.
+    pub(crate) consensus: Consensus,
 }
 
 // === impl Inner ===
@@ -56,7 +43,7 @@ pub(crate) struct Inner {
 impl Inner {
     /// Says whether this member leads the group, as far as it knows.
     pub(crate) fn is_leader(&self) -> bool {
-        self.group.leads()
+        self.consensus.leads()
     }
 
     /// Proposes a command, updates the metrics, and tells workers to stop the attempts that it
@@ -67,9 +54,10 @@ impl Inner {
             true => CommandSummary::Nothing,
             false => CommandSummary::of(&command),
         };
-        let outcome = self.proposer.propose(command).await?;
+        let outcome = self.consensus.propose(command).await?;
         if let Some(done) = note.count(&outcome, meters) {
-            self.facts.read(|state| count_times(state, done, meters));
+            self.consensus
+                .read(|state| count_times(state, done, meters));
         }
         for attempt in outcome.to_stop() {
             self.stop_attempt(*attempt);
@@ -80,7 +68,7 @@ impl Inner {
     /// Tells the worker that has, or had, an attempt to stop it. A worker that is not
     /// reached learns it from its next heartbeat.
     fn stop_attempt(&self, attempt: AttemptRef) {
-        let worker = self.facts.read(|state| {
+        let worker = self.consensus.read(|state| {
             let task = state.task(&attempt.task)?;
             let mut records = task.attempts.iter();
             let record = records.find(|record| record.attempt == attempt.attempt)?;

@@ -95,7 +95,7 @@ impl Inner {
     /// must then be made again.
     pub(crate) async fn read_backends(&self, plan: &[Command], now: Millis) -> bool {
         let unread = self
-            .facts
+            .consensus
             .read(|state| self.placement.unread(state, plan, now));
         if unread.is_empty() {
             return false;

@@ -20,6 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use aureole_consensus::Founding;
 use aureole_ledger::commands::{LeaseTask, RenewLeases};
 use aureole_ledger::limits::RENEWALS_MAX;
 use aureole_ledger::{
@@ -30,7 +31,6 @@ use futures::stream::{FuturesUnordered, StreamExt as _};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 
-use crate::config::Founding;
 use crate::inner::Inner;
 use crate::limits::TICK_MIN;
 use crate::stalls::Round;
@@ -60,8 +60,10 @@ impl Deliveries {
 /// it once, not in every program.
 pub(crate) fn start(inner: Arc<Inner>, stop: CancellationToken) -> JoinHandle<()> {
     // A group of one has applied its whole log by now, and there were no new proposals.
-    let has_plugins = inner.facts.read(|state| state.plugins().next().is_some());
-    let is_first = inner.config.founding == Founding::Alone && !has_plugins;
+    let has_plugins = inner
+        .consensus
+        .read(|state| state.plugins().next().is_some());
+    let is_first = inner.config.consensus.founding == Founding::Alone && !has_plugins;
     tokio::spawn(run(inner, stop, is_first))
 }
 
@@ -69,7 +71,7 @@ pub(crate) fn start(inner: Arc<Inner>, stop: CancellationToken) -> JoinHandle<()
 /// planner waits for none to return.
 async fn run(inner: Arc<Inner>, stop: CancellationToken, mut is_first: bool) {
     let mut deliveries = Deliveries::default();
-    let mut leader = inner.leader.clone();
+    let mut leader = inner.consensus.leader().clone();
     let mut leader_term = None;
     let mut since = 0;
     while !stop.is_cancelled() {
@@ -84,7 +86,7 @@ async fn run(inner: Arc<Inner>, stop: CancellationToken, mut is_first: bool) {
                     leader_term = now;
                     since = match std::mem::take(&mut is_first) {
                         true => 0,
-                        false => inner.clock.now(),
+                        false => inner.consensus.now(),
                     };
                 } else {
                     // The hub may already be open, and would admit workers right after the next
@@ -110,7 +112,7 @@ async fn run(inner: Arc<Inner>, stop: CancellationToken, mut is_first: bool) {
         };
         tokio::select! {
             () = stop.cancelled() => break,
-            () = inner.facts.wake.notified() => {}
+            () = inner.consensus.changes().notified() => {}
             () = changed => {}
             () = tokio::time::sleep(pause) => {}
         }
@@ -124,23 +126,28 @@ impl Inner {
     /// The term in which this member leads; `None` while it does not.
     fn leader_term(&self) -> Option<u64> {
         let leads = self.is_leader();
-        leads.then(|| self.group.raft.metrics().borrow().current_term)
+        leads.then(|| self.consensus.term())
+    }
+
+    /// Returns whether an attempt could succeed. If not, leases would only use up their tasks' attempts.
+    fn may_lease(&self) -> bool {
+        !self.consensus.health().disk_hangs() && self.parts.verifier_down().is_none()
     }
 
     /// Takes over the previous leader's leases. Returns false if that is not possible now.
     async fn take_over(self: &Arc<Self>) -> bool {
         // Earlier commits must be applied before the leases are read.
-        if let Err(error) = self.reads.linearizable().await {
+        if let Err(error) = self.consensus.linearizable().await {
             tracing::warn!(%error, "a majority has not confirmed this leader yet; trying again");
             tokio::time::sleep(TICK_MIN).await;
             return false;
         }
-        let leases = self.facts.read(leases);
+        let leases = self.consensus.read(leases);
         let inherited: BTreeSet<AttemptRef> = leases.values().flatten().copied().collect();
         tracing::info!(leases = inherited.len(), "this member is now the leader");
         self.stalls.clear();
         self.hub.start_leading(inherited);
-        let now = self.clock.now();
+        let now = self.consensus.now();
         let expires_at = now.saturating_add(self.config.lease_ms());
         let renewals = leases.iter().flat_map(|(worker, leases)| {
             let parts = leases.chunks(RENEWALS_MAX);
@@ -165,18 +172,18 @@ impl Inner {
     /// Makes and carries out one plan. Returns false if there was nothing to do, or nothing
     /// succeeded.
     async fn plan_once(self: &Arc<Self>, deliveries: &mut Deliveries, leads_since: Millis) -> bool {
-        let now = self.clock.now();
+        let now = self.consensus.now();
         let options = PlanOptions {
             lease_ms: self.config.lease_ms(),
             leads_since,
         };
-        let workers = match self.group.fitness.may_lease() {
+        let workers = match self.may_lease() {
             true => self.hub.views(now),
             false => Vec::new(),
         };
         let backends = self.placement.backends();
         let parked = self.hub.parked();
-        let commands = self.facts.read(|state| {
+        let commands = self.consensus.read(|state| {
             self.placement.see_params(state, now);
             // First, because a long queue would take every free slot.
             let rescue = self.stalls.plan(&Round {
@@ -196,7 +203,7 @@ impl Inner {
             return true;
         }
         if commands.is_empty() {
-            self.facts.read(|state| {
+            self.consensus.read(|state| {
                 let running = |id: &_| state.task(id).is_some_and(|task| task.lease().is_some());
                 self.hub.retain_stages(running);
             });
@@ -243,8 +250,8 @@ impl Inner {
 
     /// Returns how long to sleep when nothing happens.
     fn pause(&self) -> Duration {
-        let now = self.clock.now();
-        let deadline = self.facts.read(|state| state.next_deadline(now));
+        let now = self.consensus.now();
+        let deadline = self.consensus.read(|state| state.next_deadline(now));
         let until = deadline.map(|at| Duration::from_millis(at.saturating_sub(now)));
         let tick = self.config.tick.max(TICK_MIN);
         until.map_or(tick, |until| until.clamp(TICK_MIN, tick))

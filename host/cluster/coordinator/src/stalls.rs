@@ -143,7 +143,7 @@ impl StallState {
         let reported_at = self.attempts.get(attempt).and_then(|it| it.reported_at);
         let silence = reported_at.map_or(Duration::ZERO, |at| at.elapsed());
         // Most attempts are younger than any limit.
-        silence > round.config.hang_timeout
+        silence > round.config.consensus.hang_timeout
             && round
                 .lease(attempt)
                 .and_then(|(task, lease)| round.silence_max(task, lease))
@@ -173,7 +173,7 @@ impl Round<'_> {
                 STALL_HANGS_WITHOUT_SECOND.saturating_add(steps)
             }
         };
-        let hangs = self.config.hang_timeout.saturating_mul(hangs);
+        let hangs = self.config.consensus.hang_timeout.saturating_mul(hangs);
         Some(hangs.saturating_add(estimate))
     }
 

@@ -23,6 +23,7 @@ use std::task::{Context, Poll};
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::workers_server::Workers;
 use aureole_api::leader::Redirect;
+use aureole_consensus::{Event, ProposeError};
 use aureole_ledger::commands::{ExpireLease, RenewLeases};
 use aureole_ledger::limits::RENEWALS_MAX;
 use aureole_ledger::{AttemptRef, Command, Expiry, Millis, Outcome, WorkerId};
@@ -33,11 +34,9 @@ use tokio::sync::mpsc;
 use tonic::{Request, Response, Status, Streaming};
 use tracing::Instrument as _;
 
-use crate::events::Event;
 use crate::hub::{Assigned, JoinRefusal};
 use crate::inner::Inner;
 use crate::limits::{JOIN_PATIENCE, WORKERS_MAX};
-use crate::proposer::ProposeError;
 use crate::wire;
 
 /// The service for workers of one coordinator.
@@ -80,7 +79,7 @@ impl Stream for Assignments {
 
 impl Drop for Assignments {
     fn drop(&mut self) {
-        let now = self.inner.clock.now();
+        let now = self.inner.consensus.now();
         self.inner.hub.leave(&self.worker, self.number, now);
         tracing::info!(worker = %self.worker, "a worker disconnected");
     }
@@ -104,8 +103,8 @@ impl WorkersService {
     /// soon as another member leads, unless that is the leader that the worker just lost.
     async fn wait_to_preside(&self, lost_leader: &str) -> Result<(), Box<Status>> {
         let mut presides = self.inner.hub.presides();
-        let mut leader = self.inner.leader.clone();
-        let me = self.inner.config.node_id;
+        let mut leader = self.inner.consensus.leader().clone();
+        let me = self.inner.consensus.id();
         let decided = async {
             loop {
                 if *presides.borrow_and_update() && self.inner.is_leader() {
@@ -161,7 +160,7 @@ impl WorkersService {
     ) -> Result<(), ProposeError> {
         let held: Vec<AttemptRef> = self
             .inner
-            .facts
+            .consensus
             .read(|state| state.leases_of(worker).collect());
         for lost in held
             .into_iter()
@@ -174,7 +173,7 @@ impl WorkersService {
                 Expiry::WorkerRestarted
             };
             let AttemptRef { task, attempt } = lost;
-            let now = self.inner.clock.now();
+            let now = self.inner.consensus.now();
             let outcome = self
                 .inner
                 .propose(self.inner.lost_lease(ExpireLease {
@@ -197,9 +196,9 @@ impl WorkersService {
         worker: &WorkerId,
         running: &[AttemptRef],
     ) -> (Vec<AttemptRef>, Vec<AttemptRef>, bool) {
-        let now = self.inner.clock.now();
+        let now = self.inner.consensus.now();
         let half = self.inner.config.lease_ms() / 2;
-        self.inner.facts.read(|state| {
+        self.inner.consensus.read(|state| {
             let (mut held, mut lost, mut stale) = (Vec::new(), Vec::new(), false);
             for attempt in running {
                 let lease = state
@@ -224,7 +223,7 @@ impl WorkersService {
     ) -> Result<Vec<AttemptRef>, ProposeError> {
         let mut all_lost = Vec::new();
         for leases in held.chunks(RENEWALS_MAX) {
-            let now: Millis = self.inner.clock.now();
+            let now: Millis = self.inner.consensus.now();
             let command = Command::from(RenewLeases {
                 worker: worker.clone(),
                 leases: leases.to_vec(),
@@ -257,7 +256,7 @@ impl Workers for WorkersService {
         self.wait_to_preside(&lost_leader)
             .await
             .map_err(|status| *status)?;
-        let now = self.inner.clock.now();
+        let now = self.inner.consensus.now();
         // This ends the old session, so that no lease is granted between the check of the worker's
         // leases and its new stream.
         let admitted = self.inner.hub.admit(&worker, &instance, now);
@@ -284,7 +283,7 @@ impl Workers for WorkersService {
             );
         }
         tracing::info!(%worker, slots, running = running.len(), "a worker joined");
-        self.inner.facts.wake.notify_one();
+        self.inner.consensus.changes().notify_one();
         let inner = Arc::clone(&self.inner);
         Ok(Response::new(Assignments {
             inner,
@@ -305,7 +304,7 @@ impl Workers for WorkersService {
         let running = wire::attempts(&request.running)?;
         let instance = wire::instance(request.instance)?;
         let warm = request.warm.as_ref().map(wire::warm).transpose()?;
-        let now = self.inner.clock.now();
+        let now = self.inner.consensus.now();
         if !self.inner.hub.hear(&worker, &instance, warm, now) {
             return Err(Status::failed_precondition(format!(
                 "another process has joined with the worker id {worker}"
@@ -432,17 +431,15 @@ impl Workers for WorkersService {
 impl Inner {
     /// Names the leader, if it is another member, and all members.
     pub(crate) fn redirect(&self) -> Redirect {
-        let me = self.config.node_id;
-        let leader = self.leader.now();
-        let metrics = self.group.raft.metrics();
-        let metrics = metrics.borrow();
-        let members = metrics.membership_config.membership().nodes();
+        let me = self.consensus.id();
+        let leader = self.consensus.leader().now();
+        let addresses = self.consensus.members().now().addresses;
         Redirect {
             leader: leader
                 .filter(|leader| leader.id != me)
                 .map(|leader| leader.address),
-            coordinators: members
-                .map(|(_, member)| member.address.clone())
+            coordinators: addresses
+                .into_values()
                 .filter(|address| !address.is_empty())
                 .collect(),
         }
@@ -452,7 +449,7 @@ impl Inner {
     pub(crate) fn report_stage(&self, attempt: AttemptRef, stage: aureole_ledger::Stage) {
         self.hub.set_stage(attempt, stage);
         let AttemptRef { task, attempt } = attempt;
-        self.facts.publish(Event::Progress {
+        self.consensus.publish(Event::Progress {
             task,
             attempt,
             stage,

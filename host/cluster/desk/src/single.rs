@@ -31,7 +31,7 @@ impl SingleCoordinator {
         // No child is started before there is a proof to verify.
         let children = ProversConfig::new(ChildCommand::current().unwrap(), place("params"), 1);
         let mut config = aureole_coordinator::Config::new(1, place("raft"));
-        config.founding = founding;
+        config.consensus.founding = founding;
         let coordinator = Coordinator::start(
             config,
             depot.clone(),

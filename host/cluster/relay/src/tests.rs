@@ -368,7 +368,7 @@ async fn behind(leader: SocketAddr) -> (Local, TempDir) {
     let provers = Provers::new(provers, depot.clone());
     let verifier = ChildVerifier::new(provers.clone());
     let mut member = aureole_coordinator::Config::new(1, place("raft"));
-    member.address = leader.to_string();
+    member.consensus.address = leader.to_string();
     let coordinator = Coordinator::start(
         member,
         depot.clone(),

@@ -39,7 +39,7 @@ use range::VerifiedBlobs;
 use space::SpaceGuard;
 
 pub use collect::{BlobInfo, Collected};
-pub use error::DepotError;
+pub use error::{DepotError, is_disk_full};
 pub use file::BlobFile;
 pub use incoming::Incoming;
 pub use space::{DepotConfig, FileSystem, Inodes, Probe, Space};

@@ -46,7 +46,7 @@ pub use bucket::{
 pub use cache::{Admission, Cache, CacheConfig, CacheError, Lock, RateLimit};
 pub use depot::{
     BlobFile, BlobInfo, Collected, Depot, DepotConfig, DepotError, FileSystem, Incoming, Inodes,
-    Probe, Space,
+    Probe, Space, is_disk_full,
 };
 pub use filter::DigestFilter;
 pub use limits::{

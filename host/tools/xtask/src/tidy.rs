@@ -152,10 +152,15 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/cluster/store", &["ledger", "receipts", "text"]),
     ("host/cluster/channels", &["api"]),
     (
+        "host/cluster/consensus",
+        &["api", "channels", "ledger", "store"],
+    ),
+    (
         "host/cluster/coordinator",
         &[
             "api",
             "channels",
+            "consensus",
             "files",
             "ledger",
             "receipts",
@@ -210,7 +215,15 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/cluster/webhooks", &["ledger", "text"]),
     (
         "host/cluster/authority",
-        &["coordinator", "files", "gateway", "ledger", "store", "text"],
+        &[
+            "channels",
+            "consensus",
+            "files",
+            "gateway",
+            "ledger",
+            "store",
+            "text",
+        ],
     ),
     (
         "host/cluster/desk",

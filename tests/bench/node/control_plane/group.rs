@@ -138,9 +138,9 @@ impl Group {
         let (mut members, mut depots) = (Vec::new(), Vec::new());
         for (id, address) in &founders {
             let mut config = Config::new(*id, dir.path().join(format!("member-{id}")));
-            config.cluster = "control-plane".to_owned();
-            config.address.clone_from(address);
-            config.founding = Founding::Founders(founders.clone());
+            config.consensus.cluster = "control-plane".to_owned();
+            config.consensus.address.clone_from(address);
+            config.consensus.founding = Founding::Founders(founders.clone());
             let depot = Depot::open(&dir.path().join(format!("depot-{id}")))?;
             depots.push(depot.clone());
             let blobs = depot.into();

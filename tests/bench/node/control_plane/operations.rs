@@ -125,7 +125,7 @@ impl Subject {
                 "[metrics]\nlisten = \"127.0.0.1:0\"\n{}",
                 Receiver::config(&[receiver], 60_000)
             ),
-            log: "warn,aureole_coordinator::machine::holds=debug",
+            log: "warn,aureole_consensus::machine::holds=debug",
             unlimited: true,
             ..Options::default()
         })?;

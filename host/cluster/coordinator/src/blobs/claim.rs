@@ -89,7 +89,7 @@ async fn halt_if_claimed(coordinator: &Coordinator) {
     while coordinator.read(|state| state.claims(Store).is_empty()) {
         sleep(CLAIM_CHECK_EVERY).await;
     }
-    coordinator.halt(
+    coordinator.consensus().halt(
         "depot.s3 is not set, but this cluster's blobs are in an object store: set it as on the \
          other coordinators",
     );

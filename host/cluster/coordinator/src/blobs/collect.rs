@@ -211,7 +211,7 @@ impl Collector {
         // Without the boxes, the callers' futures are nested too deeply for the compiler.
         let collected = Box::pin(self.collect_blobs(dry_run)).await;
         let purged = match &self.member {
-            Some(member) if !dry_run => Box::pin(member.purge_erased()).await,
+            Some(member) if !dry_run => Box::pin(member.consensus().purge_erased()).await,
             _ => Ok(()),
         };
         let collected = collected?;

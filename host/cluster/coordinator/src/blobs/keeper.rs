@@ -20,10 +20,11 @@ mod pull;
 mod scrub;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use aureole_consensus::{Event, StorageFault};
 use aureole_ledger::{Digest, Millis, State, TaskId, TaskKind};
 use aureole_store::{Blobs, Bucket};
 use parking_lot::Mutex;
@@ -34,7 +35,6 @@ use tokio::time::{MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;
 
 pub use self::archived::{ArchivedBlobs, ArchivedPage};
-pub use self::probe::StorageFault;
 use super::collect::Collector;
 use super::keys::{InputStatus, KeyRing, KeysError};
 use super::limits::{
@@ -45,7 +45,6 @@ use super::references::{of_circuit, of_plugin, of_task};
 use super::replicated::Replicated;
 use super::{claim, moving};
 use crate::Coordinator;
-use crate::events::Event;
 
 /// Settings for the maintenance of a member's disk.
 #[derive(Clone, Debug)]
@@ -88,9 +87,6 @@ pub struct Upkeep {
     /// When a part was last seen to fail, by the cluster's clock.
     pub fault_seen_at: Option<Millis>,
 }
-
-/// The upkeep's counters, for other parts of the process. Set when the upkeep starts.
-pub(crate) type UpkeepWatch = Arc<OnceLock<watch::Receiver<Upkeep>>>;
 
 /// The upkeep of one member. Dropping it without [`BlobMaintainer::stop`] ends it at once.
 #[derive(Debug)]

@@ -9,9 +9,10 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use aureole_consensus::MemberHealth;
 use aureole_ledger::{Digest, State, TaskId, TaskKind};
 use aureole_store::{
-    InputKey, InputVault, KeyInfo, Sealed, Secret, VaultError, seal_input, seal_with,
+    InputKey, InputVault, KeyInfo, Sealed, Secret, VaultError, is_disk_full, seal_input, seal_with,
 };
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use thiserror::Error;
@@ -20,8 +21,6 @@ use super::client::{Peer, peers_of};
 use super::limits::PUT_PATIENCE;
 use super::peers::{Membership, Peers};
 use super::spread::{PeerLimits, spread};
-use crate::leadership::MemberHealth;
-use crate::space::is_disk_full;
 use crate::verify::{InputKeys, KeyError};
 
 /// The status of a sealed input according to the ledger.

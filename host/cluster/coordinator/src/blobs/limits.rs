@@ -154,3 +154,10 @@ pub(super) const CLAIM_ANSWER_WAIT: Duration = Duration::from_secs(15);
 
 /// How long a last claim may delay a stop.
 pub(super) const CLAIM_AT_STOP_PATIENCE: Duration = Duration::from_secs(2);
+
+/// A successor of the leader needs this much space above its reserve: eight of the largest inputs. Members hold the same blobs, so
+/// one with less would be the next to fill up.
+pub(super) const ROOM_TO_LEAD_BYTES: u64 = 64 << 20;
+
+/// The same for inodes: the files of some hundred tasks, by which members may differ for a moment.
+pub(super) const ROOM_TO_LEAD_INODES: u64 = 1024;

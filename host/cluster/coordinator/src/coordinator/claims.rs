@@ -32,16 +32,9 @@ pub enum ClaimError {
 // === impl Coordinator ===
 
 impl Coordinator {
-    /// Returns the term and the index of the last applied entry, if this member wrote it in the
-    /// current term. The index is above all that earlier leaders committed, so it tells this leader's
-    /// writes to a store from theirs.
+    /// See [`aureole_consensus::Consensus::own_entry`].
     pub fn own_entry(&self) -> Option<(u64, u64)> {
-        let metrics = self.inner.group.raft.metrics();
-        let metrics = metrics.borrow();
-        let last = metrics.last_applied?;
-        let term = last.leader_id.term;
-        let is_own = last.leader_id.node_id == self.id() && term == metrics.current_term;
-        is_own.then_some((term, last.index))
+        self.inner.consensus.own_entry()
     }
 
     pub(crate) fn attach_folder(&self, folder: Arc<CopyCheck>) {
@@ -99,11 +92,5 @@ impl Coordinator {
             })
             .await?;
         Ok(claim)
-    }
-
-    /// Stops this member, and its process reports the reason.
-    pub(crate) fn halt(&self, reason: &str) {
-        let group = &self.inner.group;
-        group.halt.stop(&group.raft, reason.to_owned());
     }
 }

@@ -1,7 +1,10 @@
 //! The faults of a member: what its process reports to it, and shows in health checks.
 
+use aureole_consensus::{
+    CallerKind, LeaderParts as _, LeaderVerdict, MemberHealth, SlowPart, Speeds, Trouble, Work,
+};
+
 use super::Coordinator;
-use crate::leadership::{CallerKind, LeaderVerdict, MemberHealth, SlowPart, Speeds, Trouble, Work};
 
 impl Coordinator {
     /// Returns the slow parts of this member, and of the voters that answer it.
@@ -11,8 +14,8 @@ impl Coordinator {
 
     /// Begins a piece of work by which this leader is judged. It may take longer for each byte that it moves.
     pub fn begin_work(&self, kind: Trouble, bytes: u64) -> Work {
-        let outcomes = &self.inner.group.fitness.outcomes;
-        outcomes.begin(kind, u32::try_from(bytes).unwrap_or(u32::MAX))
+        self.health()
+            .begin_work(kind, u32::try_from(bytes).unwrap_or(u32::MAX))
     }
 
     /// Notes that a gateway gets no answer from an address, if another member leads there.
@@ -22,22 +25,22 @@ impl Coordinator {
 
     /// Notes a worker's call, with the addresses from which that worker gets no answer.
     pub fn note_worker_call<'a>(&self, unreachable: impl Iterator<Item = &'a str>) {
-        self.health().outcomes.note_served(CallerKind::Worker);
+        self.health().note_served(CallerKind::Worker);
         for address in unreachable {
             self.note_complaint(CallerKind::Worker, address);
         }
     }
 
     fn note_complaint(&self, kind: CallerKind, address: &str) {
-        let leader = self.inner.leader.now();
+        let leader = self.inner.consensus.leader().now();
         if leader.is_some_and(|leader| leader.address == address && leader.id != self.id()) {
-            self.health().outcomes.note_complaint(kind);
+            self.health().note_complaint(kind);
         }
     }
 
     /// Notes that this member has answered a client's request. Such answers count against the gateways' complaints.
     pub fn note_request_served(&self) {
-        self.health().outcomes.note_served(CallerKind::Gateway);
+        self.health().note_served(CallerKind::Gateway);
     }
 
     /// Notes that this member's disk had no room for a write. It counts as unfit to lead for a few seconds.
@@ -51,25 +54,25 @@ impl Coordinator {
     }
 
     pub(crate) fn health(&self) -> &MemberHealth {
-        &self.inner.group.fitness
+        self.inner.consensus.health()
     }
 
     pub(crate) fn speeds(&self) -> &Speeds {
-        &self.inner.group.fitness.speeds
+        self.health().speeds()
     }
 
     /// Says whether this member's disk hangs.
     pub fn disk_hangs(&self) -> bool {
-        self.inner.group.fitness.disk_hangs()
+        self.health().disk_hangs()
     }
 
     /// Says whether Raft waits for the disk, so that this member learns nothing about the leader.
     pub fn is_stalled(&self) -> bool {
-        *self.inner.group.is_stalled.borrow()
+        self.inner.consensus.is_stalled()
     }
 
     /// Says whether this member has needed a verifier, and still cannot start one.
     pub fn lacks_verifier(&self) -> bool {
-        self.inner.group.fitness.verifier_down().is_some()
+        self.inner.parts.lacks_verifier()
     }
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::log_client::LogClient;
 use aureole_channels::Channel;
+use aureole_consensus::apart;
 use aureole_receipts::{Head, Tree, limits::NOTE_BYTES_MAX};
 use aureole_store::{TileLog, TileLogError, Upkeep};
 use tokio::task::JoinHandle;
@@ -19,7 +20,6 @@ use super::signer::{CheckpointSigner, SignerError};
 use crate::Coordinator;
 use crate::blobs::Peers;
 use crate::limits::{AUDIT_EVERY, AUDITS_APART, CHECKPOINT_EVERY, LOG_CALL_PATIENCE};
-use crate::runtime::apart;
 
 /// Settings for the maintenance of a member's log of proofs.
 #[derive(Clone, Copy, Debug)]

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::log_server::{self, LogServer};
+use aureole_consensus::apart;
 use aureole_receipts::{Tile, TileReader as _};
 use aureole_store::{TileLog, TileLogError};
 use tonic::{Request, Response, Status};
 
 use super::CheckpointSigner;
-use crate::runtime::apart;
 
 /// Answers from this member's disk. Only members may reach it.
 #[derive(Clone, Debug)]

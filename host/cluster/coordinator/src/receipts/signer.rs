@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use aureole_consensus::apart;
 use aureole_ledger::State;
 use aureole_ledger::commands::{BranchLog, LogBranch};
 use aureole_receipts::{
@@ -14,7 +15,6 @@ use thiserror::Error;
 use tokio::sync::Mutex;
 
 use super::restore::{CopyCheck, descends_from, origin_of};
-use crate::runtime::apart;
 use crate::{Coordinator, ProposeError};
 
 /// Why there is no checkpoint.

@@ -1,10 +1,10 @@
 //! Records which certificate each worker uses, so that a revocation finds the worker and its leases.
 
+use aureole_consensus::ProposeError;
 use aureole_ledger::commands::NoteWorker;
 use aureole_ledger::{CertificateFacts, REVOCATION_LEVEL, WorkerId};
 
 use crate::inner::Inner;
-use crate::proposer::ProposeError;
 
 // === impl Inner ===
 
@@ -15,12 +15,12 @@ impl Inner {
         worker: &WorkerId,
         certificate: Option<CertificateFacts>,
     ) -> Result<(), ProposeError> {
-        let is_news = self.facts.read(|state| {
+        let is_news = self.consensus.read(|state| {
             state.level() >= REVOCATION_LEVEL
                 && state.certificate_of(worker) != certificate.as_ref()
         });
         if is_news {
-            let (worker, now) = (worker.clone(), self.clock.now());
+            let (worker, now) = (worker.clone(), self.consensus.now());
             let _noted = self
                 .propose(
                     NoteWorker {

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use aureole_api::internal::v1;
+use aureole_consensus::ProposeError;
 use aureole_ledger::commands::{CompleteMeasured, CompleteTask, FailAttempt};
 use aureole_ledger::{
     Acceptance, AttemptRef, CircuitFacts, Command, Completion, Digest, Outcome, Problem, Refusal,
@@ -28,7 +29,6 @@ use super::verifier::{NO_VERIFIER, VERIFIER_FAILED};
 use crate::inner::Inner;
 use crate::limits::{PUBLIC_INPUT_BYTES_MAX, VERIFIER_WAIT};
 use crate::proof_locks::ProofGuard;
-use crate::proposer::ProposeError;
 use crate::verify::{Claim, Verdict};
 use crate::wire;
 
@@ -89,7 +89,7 @@ impl Inner {
             Completion::Proved { proof, .. } => Some(self.proof_locks.take(*proof).await),
             _ => None,
         };
-        let prechecked = self.facts.read(|state| look(state, &reported));
+        let prechecked = self.consensus.read(|state| look(state, &reported));
         let facts = match prechecked {
             Ok(Precheck::Fresh(facts)) => facts,
             Ok(Precheck::Repeated) => return Ok(Some(v1::CompleteReply::default())),
@@ -154,7 +154,7 @@ impl Inner {
                 })
             }
             Err(problem) if problem.code == NO_VERIFIER => {
-                if self.group.fitness.verifier_down() < Some(VERIFIER_WAIT) {
+                if self.parts.verifier_down() < Some(VERIFIER_WAIT) {
                     return Ok(None);
                 }
                 let problem = Problem::new(codes::HANDED_BACK, problem.detail);
@@ -172,7 +172,7 @@ impl Inner {
         };
         reported.own_prover
             && problem.code == codes::PROOF_INVALID
-            && self.facts.read(|state| {
+            && self.consensus.read(|state| {
                 let is_running =
                     |task: &TaskId| state.task(task).is_some_and(|task| task.lease().is_some());
                 self.fallbacks.forgives(reported.attempt, proof, is_running)
@@ -225,7 +225,7 @@ impl Inner {
             peak_memory_bytes,
             ..
         } = reported;
-        let now = self.clock.now();
+        let now = self.consensus.now();
         let complete = CompleteTask {
             task,
             attempt,
@@ -271,7 +271,7 @@ impl Inner {
             "refused a worker's result");
         let liar = (problem.code == codes::PROOF_INVALID).then(|| worker.clone());
         let reply = wire::reply_with(&problem);
-        let now = self.clock.now();
+        let now = self.consensus.now();
         let retryable = true;
         let command = Command::from(FailAttempt {
             task,
@@ -286,7 +286,7 @@ impl Inner {
             self.count_failure(AttemptRef { task, attempt });
         }
         if let Some(worker) = liar {
-            let distrust = self.facts.read(|state| state.distrust(&worker));
+            let distrust = self.consensus.read(|state| state.distrust(&worker));
             if distrust.quarantined_at.is_some() {
                 tracing::error!(%worker, invalid_proofs = distrust.invalid_proofs,
                     "a worker is in quarantine: its proofs are invalid");
@@ -363,7 +363,7 @@ impl Inner {
 
     /// Decrypts the result of a sealed task with the key of its input.
     async fn unseal(&self, task: TaskId, sealed: &Claim) -> Result<Claim, Problem> {
-        let key = match self.facts.read(|state| Some(state.task(&task)?.kind)) {
+        let key = match self.consensus.read(|state| Some(state.task(&task)?.kind)) {
             Some(TaskKind::Prove { input, .. }) => self.keys.key(task, input).await.ok().flatten(),
             _ => None,
         };

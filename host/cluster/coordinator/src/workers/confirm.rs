@@ -9,6 +9,7 @@
 
 use aureole_api::codes::task::KEY_UNCONFIRMED;
 use aureole_api::internal::v1;
+use aureole_consensus::ProposeError;
 use aureole_ledger::commands::OutgrowWorker;
 use aureole_ledger::limits::CIRCUIT_REPORT_BYTES_MAX;
 use aureole_ledger::{
@@ -20,7 +21,6 @@ use serde_json::{Value, json};
 use super::complete::{KEY_MISMATCH, Reported, missing};
 use super::verifier::VERIFIER_FAILED;
 use crate::inner::Inner;
-use crate::proposer::ProposeError;
 use crate::wire;
 
 /// Begins the detail of an attempt that made a key. Later builds read stored details, so the words must stay.
@@ -107,7 +107,7 @@ impl Inner {
             return Ok(Confirmation::Enough);
         };
         let work = self
-            .facts
+            .consensus
             .read(|state| match state.task(&reported.attempt.task)?.kind {
                 TaskKind::InspectPlugin { plugin } => Some((plugin, None)),
                 kind => state
@@ -145,7 +145,7 @@ impl Inner {
             return repeat().await;
         };
         let report = self.circuit_report(&facts).await?;
-        let holder = self.facts.read(|state| holder(state, certificate));
+        let holder = self.consensus.read(|state| holder(state, certificate));
         let (claim, earlier) = (Claim::new(&facts, &report, holder), self.claims(reported));
         let mut others = earlier.iter().filter(|it| it.holder != claim.holder);
         if others.clone().any(|it| it.result == claim.result) {
@@ -191,7 +191,7 @@ impl Inner {
             problem: Problem::new(KEY_UNCONFIRMED.code, detail),
             // Not the need in its result: a false one would rule out the second worker.
             needed_bytes: 0,
-            now: self.clock.now(),
+            now: self.consensus.now(),
         };
         Ok(match self.propose(command.into()).await? {
             Outcome::Refused(refusal) => wire::refused(&refusal),
@@ -201,7 +201,7 @@ impl Inner {
 
     /// Returns what the task's earlier attempts have claimed.
     fn claims(&self, reported: &Reported) -> Vec<Claim> {
-        self.facts.read(|state| {
+        self.consensus.read(|state| {
             let task = state.task(&reported.attempt.task);
             let attempts = task.into_iter().flat_map(|task| &task.attempts);
             let problems = attempts.filter_map(|attempt| attempt.problem.as_ref());
@@ -212,9 +212,11 @@ impl Inner {
     /// Whether a worker with another certificate can repeat the task. A new leader first waits for its workers.
     async fn has_second_worker(&self, reported: &Reported, claim: &Claim) -> bool {
         let look = || {
-            let (mut workers, backends) =
-                (self.hub.views(self.clock.now()), self.placement.backends());
-            self.facts.read(|state| {
+            let (mut workers, backends) = (
+                self.hub.views(self.consensus.now()),
+                self.placement.backends(),
+            );
+            self.consensus.read(|state| {
                 workers.retain(|view| {
                     let certificate = state.certificate_of(&view.id);
                     certificate.is_some_and(|it| holder(state, it) != claim.holder)

@@ -1,5 +1,6 @@
 //! Decides what an attempt without a result costs its task.
 
+use aureole_consensus::ProposeError;
 use aureole_ledger::commands::{ExpireLease, FailAttempt, FailMeasured, LoseLease, OutgrowWorker};
 use aureole_ledger::{
     AttemptRef, Command, Outcome, Problem, State, TaskRecord, WorkerId, codes, is_workers_refusal,
@@ -8,7 +9,6 @@ use aureole_ledger::{
 use super::confirm::MADE_KEY;
 use crate::inner::Inner;
 use crate::limits::PARAMS_WAIT_MAX_MS;
-use crate::proposer::ProposeError;
 use crate::wire;
 
 /// The failure that a worker reports.
@@ -45,7 +45,7 @@ impl Inner {
             ..
         } = reported;
         let problem = self.conceal(task, problem).await;
-        let now = self.clock.now();
+        let now = self.consensus.now();
         let command = match is_unable {
             true => Command::from(OutgrowWorker {
                 task,
@@ -85,7 +85,7 @@ impl Inner {
             expired: expired.clone(),
             losses_max: self.config.losses_max,
         });
-        match lost.level() <= self.facts.read(State::level) {
+        match lost.level() <= self.consensus.read(State::level) {
             true => lost,
             false => expired.into(),
         }
@@ -93,10 +93,10 @@ impl Inner {
 
     /// Says whether another worker, or this one later, may accept what this worker refused.
     fn may_succeed_later(&self, reported: &Reported) -> bool {
-        let workers = self.hub.views(self.clock.now());
+        let workers = self.hub.views(self.consensus.now());
         let backends = self.placement.backends();
         let code = reported.problem.code.as_str();
-        self.facts.read(|state| {
+        self.consensus.read(|state| {
             state.task(&reported.attempt.task).is_some_and(|task| {
                 is_workers_refusal(state, task, (&reported.worker, code), &workers, &backends)
                     || (code == codes::CEREMONY_MISSING && self.may_get_params(task))

@@ -17,13 +17,13 @@ impl Inner {
         claimed_ms: Option<u64>,
     ) -> Option<u64> {
         let claimed_ms = claimed_ms?;
-        let (leased_at, threads) = self.facts.read(|state| {
+        let (leased_at, threads) = self.consensus.read(|state| {
             let lease = state.task(&task)?.lease_of(attempt)?;
             (state.level() >= BILL_LEVEL).then_some((lease.leased_at, lease.threads))
         })?;
         // An attempt may use its worker's idle cores, and its plugin runs beside the prover's threads.
         let cores = u64::from(self.hub.cores_of(worker).unwrap_or(threads)) + 1;
-        let lasted_ms = self.clock.now().saturating_sub(leased_at);
+        let lasted_ms = self.consensus.now().saturating_sub(leased_at);
         let most_ms = lasted_ms.saturating_mul(cores);
         if claimed_ms > most_ms {
             tracing::warn!(%task, attempt, %worker, claimed_ms, most_ms,

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use aureole_consensus::ProposeError;
 use aureole_ledger::commands::OfferKey;
 use aureole_ledger::{AttemptRef, CircuitFacts, Command, Stage, State, WorkerId};
 
 use super::complete::Reported;
 use crate::inner::Inner;
-use crate::proposer::ProposeError;
 
 impl Inner {
     /// Records an offer, unless a member of an earlier build could not read it, or its circuit is not stored.
@@ -18,14 +18,14 @@ impl Inner {
         facts: CircuitFacts,
     ) -> Result<(), ProposeError> {
         self.hub.note_warm(&worker, facts.circuit_digest);
-        let now = self.clock.now();
+        let now = self.consensus.now();
         let offer = Command::from(OfferKey {
             attempt,
             worker,
             facts,
             now,
         });
-        if offer.level() <= self.facts.read(State::level)
+        if offer.level() <= self.consensus.read(State::level)
             && matches!(self.depot.contains(&facts.circuit_digest).await, Ok(true))
         {
             // After a refusal, the proofs wait for the end of the preparation.
@@ -44,14 +44,14 @@ impl Inner {
                     && lease.is_some_and(|lease| lease.worker == reported.worker)
             })
         };
-        if !self.facts.read(waits) {
+        if !self.consensus.read(waits) {
             return;
         }
-        let mut events = self.facts.subscribe();
+        let mut events = self.consensus.subscribe();
         self.stalls.note_result(reported.attempt);
         self.report_stage(reported.attempt, Stage::Verify);
         let _parked = self.park_for(reported.attempt, Duration::ZERO);
-        while self.facts.read(waits) {
+        while self.consensus.read(waits) {
             // Missed events are a reason to look as well.
             let _ = events.recv().await;
         }

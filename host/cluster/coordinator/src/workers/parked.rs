@@ -20,15 +20,15 @@ pub(super) struct ParkedAttempt<'a> {
 impl Inner {
     /// Parks an attempt that has reported its proof, if that proof may wait.
     pub(super) fn park(&self, attempt: AttemptRef) -> Option<ParkedAttempt<'_>> {
-        let now = self.clock.now();
-        let wait = self.facts.read(|state| wait(state, attempt, now))?;
+        let now = self.consensus.now();
+        let wait = self.consensus.read(|state| wait(state, attempt, now))?;
         Some(self.park_for(attempt, wait))
     }
 
     /// Parks an attempt in any case.
     pub(super) fn park_for(&self, attempt: AttemptRef, wait: Duration) -> ParkedAttempt<'_> {
         self.hub.set_parked(attempt, true);
-        self.facts.wake.notify_one();
+        self.consensus.changes().notify_one();
         ParkedAttempt {
             inner: self,
             attempt,

@@ -36,7 +36,7 @@ impl Inner {
     }
 
     async fn store_cause(&self, task: TaskId, problem: &Problem) -> Option<Digest> {
-        let kind = self.facts.read(|state| Some(state.task(&task)?.kind));
+        let kind = self.consensus.read(|state| Some(state.task(&task)?.kind));
         let TaskKind::Prove { input, .. } = kind? else {
             return None;
         };

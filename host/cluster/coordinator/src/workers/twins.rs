@@ -40,7 +40,7 @@ impl Inner {
         key: Digest,
         actor: &str,
     ) -> Result<Vec<Digest>, Problem> {
-        let found = self.facts.read(|state| {
+        let found = self.consensus.read(|state| {
             let revoked = with_key(state, key)?;
             let others = state.circuits().filter_map(ready);
             let others = others.filter(|other| may_be_twins(other, &revoked));
@@ -66,7 +66,7 @@ impl Inner {
 
     /// Revokes a new circuit's key if it is the twin of a revoked one.
     pub(super) async fn revoke_if_twin(&self, new: &CircuitFacts) -> Result<(), Problem> {
-        let candidates = self.facts.read(|state| {
+        let candidates = self.consensus.read(|state| {
             if state.revocation(&new.key_digest).is_some() {
                 return Vec::new();
             }
@@ -97,7 +97,7 @@ impl Inner {
         }
         let first = revoked.key_digest;
         let why = self
-            .facts
+            .consensus
             .read(|state| Some(state.revocation(&first)?.reason.clone()));
         let mut reason = format!(
             "it has the same halo2 key as the revoked {first}: {}",
@@ -108,7 +108,7 @@ impl Inner {
             key: other.key_digest,
             reason,
             actor: actor.to_owned(),
-            now: self.clock.now(),
+            now: self.consensus.now(),
         };
         let proposed = self.propose(revoke.into()).await;
         let outcome =

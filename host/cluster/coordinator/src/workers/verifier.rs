@@ -29,7 +29,7 @@ impl Inner {
                 Ok(answer) => return Ok(answer),
                 Err(error) => error.to_string(),
             };
-            if !self.group.fitness.verifier_starts(&self.verifier).await {
+            if !self.parts.verifier_starts().await {
                 let detail = "the leader cannot start its verifier; see its log";
                 return Err(Problem::new(NO_VERIFIER, detail));
             }

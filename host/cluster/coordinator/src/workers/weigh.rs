@@ -1,10 +1,10 @@
 //! Tells the ledger how much of the depot a prepared circuit takes, so that its tenant's limit counts it.
 
+use aureole_consensus::ProposeError;
 use aureole_ledger::commands::WeighCircuit;
 use aureole_ledger::{Completion, TaskId};
 
 use crate::inner::Inner;
-use crate::proposer::ProposeError;
 
 // === impl Inner ===
 
@@ -18,7 +18,7 @@ impl Inner {
         let Completion::CircuitPrepared(facts) = result else {
             return Ok(());
         };
-        let circuit = self.facts.read(|state| {
+        let circuit = self.consensus.read(|state| {
             let circuit = state.task(&task)?.kind.circuit();
             circuit.filter(|_| state.level() >= WeighCircuit::LEVEL)
         });
@@ -33,7 +33,7 @@ impl Inner {
                 Err(error) => tracing::warn!(%circuit, %error, "cannot read the size of a circuit"),
             }
         }
-        let now = self.clock.now();
+        let now = self.consensus.now();
         let weigh = WeighCircuit {
             circuit,
             bytes,

@@ -139,7 +139,7 @@ async fn bytes_that_are_not_those_announced_are_refused() {
     let town = BlobCluster::of(1).await;
     let (digest, wrong) = (Digest::of(b"right"), Bytes::from_static(b"wrong"));
     let put = async |messages: Vec<v1::PutBlobRequest>| {
-        let sent = client(&town, 1).put(futures::stream::iter(messages)).await;
+        let sent = client(&town, 1).put(stream::iter(messages)).await;
         sent.unwrap_err().code()
     };
     let head = |total| v1::PutBlobRequest {

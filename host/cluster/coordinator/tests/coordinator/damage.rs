@@ -37,7 +37,7 @@ async fn one_flipped_bit_in_a_members_log_is_found_before_it_votes() {
     // What the message says is what helps.
     group.wipe(hurt);
     let mut config = group.config(hurt);
-    config.founding = Founding::Join;
+    config.consensus.founding = Founding::Join;
     group.start_with(hurt, config).await.unwrap();
     let leader = group.leader().await;
     let address = group.seats[&hurt].address.to_string();
@@ -52,7 +52,7 @@ async fn a_folder_is_one_members_of_one_cluster() {
     let mut group = Group::of(1).await;
     group.stop(1).await;
     let mut config = group.config(1);
-    config.cluster = "another".to_owned();
+    config.consensus.cluster = "another".to_owned();
     let error = group.start_with(1, config).await.unwrap_err();
     let StartError::Log(log @ LogError::Identity { .. }) = error else {
         panic!("{error:?}");
@@ -63,7 +63,7 @@ async fn a_folder_is_one_members_of_one_cluster() {
     );
     group.seat(2).await;
     let mut config = group.config(2);
-    config.dir = group.config(1).dir;
+    config.consensus.dir = group.config(1).consensus.dir;
     let error = group.start_with(2, config).await.unwrap_err();
     assert!(
         matches!(error, StartError::Log(LogError::Identity { .. })),
@@ -83,15 +83,15 @@ async fn a_configuration_that_makes_no_group_is_refused() {
         assert!(error.to_string().contains(expected), "{error}");
     };
     let mut config = group.config(1);
-    config.cluster = String::new();
+    config.consensus.cluster = String::new();
     refused(&mut group, config, "no name").await;
     let mut config = group.config(1);
-    config.address = String::new();
+    config.consensus.address = String::new();
     refused(&mut group, config, "no address").await;
     let mut config = group.config(1);
-    config.address = "127.0.0.1:9".to_owned();
+    config.consensus.address = "127.0.0.1:9".to_owned();
     refused(&mut group, config, "among the founders it has").await;
     let mut config = group.config(1);
-    config.node_id = 9;
+    config.consensus.node_id = 9;
     refused(&mut group, config, "not among the founders").await;
 }

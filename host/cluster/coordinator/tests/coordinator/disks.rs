@@ -97,7 +97,7 @@ async fn a_snapshot_waits_for_room_on_a_full_disk_and_its_member_goes_on() {
     group.submit(crate::group::numbered(1)).await;
     let leader = group.leader().await;
     // Every write to this device finds no room. The member removes the link with the failed snapshot.
-    let temporary = group.config(leader.id()).dir.join("snapshot.new");
+    let temporary = group.config(leader.id()).consensus.dir.join("snapshot.new");
     std::os::unix::fs::symlink("/dev/full", &temporary).unwrap();
     leader.compact().await.unwrap();
     assert!(!temporary.is_symlink());

@@ -243,7 +243,7 @@ async fn a_longer_heartbeat_makes_the_followers_wait_longer_for_their_leader() {
     let mut group = Group::seated(3, 2000).await;
     for id in 1..=3 {
         let mut config = group.config(id);
-        config.heartbeat = heartbeat;
+        config.consensus.heartbeat = heartbeat;
         group.start_with(id, config).await.unwrap();
     }
     let leader = group.leader().await;

@@ -89,9 +89,9 @@ fn child_whose_disk_fails() {
 async fn child(dir: &Path, founders: BTreeMap<u64, String>) -> Coordinator {
     let address = founders[&CHILD].parse().unwrap();
     let mut config = Config::new(CHILD, dir.join(format!("member-{CHILD}")));
-    config.cluster = "tests".to_owned();
-    config.address = founders[&CHILD].clone();
-    config.founding = Founding::Founders(founders);
+    config.consensus.cluster = "tests".to_owned();
+    config.consensus.address = founders[&CHILD].clone();
+    config.consensus.founding = Founding::Founders(founders);
     let depot = Depot::open(&dir.join("depot-of-the-child")).unwrap();
     let (clock, wires) = (SkewedClock::default(), Wires::default());
     let served = serve(config, depot, address, clock, wires, |_| {}).await;

@@ -216,10 +216,10 @@ impl Group {
 
     pub(crate) fn config(&self, id: u64) -> Config {
         let mut config = Config::new(id, self.dir.path().join(format!("member-{id}")));
-        config.cluster = "tests".to_owned();
-        config.address = self.seats[&id].address.to_string();
-        config.snapshot_every = self.snapshot_every;
-        config.founding = if self.founders.contains_key(&id) {
+        config.consensus.cluster = "tests".to_owned();
+        config.consensus.address = self.seats[&id].address.to_string();
+        config.consensus.snapshot_every = self.snapshot_every;
+        config.consensus.founding = if self.founders.contains_key(&id) {
             Founding::Founders(self.founders.clone())
         } else {
             Founding::Join

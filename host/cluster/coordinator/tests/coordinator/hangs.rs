@@ -22,7 +22,7 @@ use crate::kit::{
 const HANG: Duration = Duration::from_millis(100);
 
 async fn impatient_node(hang_timeout: Duration) -> Node {
-    let node = Node::with(|config| config.hang_timeout = hang_timeout).await;
+    let node = Node::with(|config| config.consensus.hang_timeout = hang_timeout).await;
     make_ready(&node.coordinator).await;
     node
 }
@@ -196,8 +196,8 @@ async fn a_leader_whose_disk_hangs_hands_over_to_the_only_member_whose_disk_work
     let mut disks = Vec::new();
     for id in 1..=3 {
         let mut config = group.config(id);
-        config.hang_timeout = Duration::from_secs(2);
-        disks.push((id, Arc::clone(&config.disk_hangs)));
+        config.consensus.hang_timeout = Duration::from_secs(2);
+        disks.push((id, Arc::clone(&config.consensus.disk_hangs)));
         group.start_with(id, config).await.unwrap();
     }
     for _ in 0..2 {

@@ -22,7 +22,7 @@ async fn open(dir: &Path) -> Coordinator {
     let depot = Depot::open(&dir.join("depot")).unwrap();
     let mut config = config(dir);
     // Snapshots and purges happen under fire too.
-    config.snapshot_every = 25;
+    config.consensus.snapshot_every = 25;
     let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
     Coordinator::start(
         config,

@@ -162,11 +162,11 @@ async fn a_copy_of_a_members_folder_stops_and_disturbs_nobody() {
     let copy = group.dir.path().join("copy");
     let made = Command::new("cp")
         .arg("-r")
-        .args([&config.dir, &copy])
+        .args([&config.consensus.dir, &copy])
         .status();
     assert!(made.unwrap().success());
-    config.receipts_dir = copy.join("receipts");
-    config.dir = copy;
+    config.consensus.receipts_dir = copy.join("receipts");
+    config.consensus.dir = copy;
     let elsewhere = group.seat(9).await.parse().unwrap();
     let depot = Depot::open(&group.dir.path().join("copied-depot")).unwrap();
     let wires = group.wires.clone();
@@ -209,14 +209,14 @@ async fn a_member_that_was_removed_stops_and_says_why() {
 async fn a_group_of_one_grows_to_three() {
     let mut group = Group::seated(1, 2000).await;
     let mut config = group.config(1);
-    config.founding = Founding::Alone;
+    config.consensus.founding = Founding::Alone;
     let alone = group.start_with(1, config).await.unwrap();
     assert!(alone.is_leading());
     crate::kit::make_ready(&alone).await;
     for id in [2, 3] {
         let address = group.seat(id).await;
         let mut config = group.config(id);
-        config.founding = Founding::Join;
+        config.consensus.founding = Founding::Join;
         group.start_with(id, config).await.unwrap();
         alone.add_member(id, &address).await.unwrap();
     }
@@ -226,11 +226,11 @@ async fn a_group_of_one_grows_to_three() {
     group.submit(numbered(2)).await;
     // It is one of three now: it must not start as if it were alone.
     let mut config = group.config(1);
-    config.founding = Founding::Alone;
+    config.consensus.founding = Founding::Alone;
     let error = group.start_with(1, config).await.unwrap_err();
     assert!(matches!(error, StartError::Config { .. }), "{error}");
     let mut config = group.config(1);
-    config.founding = Founding::Join;
+    config.consensus.founding = Founding::Join;
     group.start_with(1, config).await.unwrap();
     assert_eq!(group.agree().await, 2);
     group.shutdown().await;
@@ -274,7 +274,7 @@ async fn a_member_that_lost_its_disk_votes_only_after_it_was_added_again() {
     group.stop(lost).await;
     group.wipe(lost);
     let mut config = group.config(lost);
-    config.founding = Founding::Join;
+    config.consensus.founding = Founding::Join;
     let empty = group.start_with(lost, config).await.unwrap();
     let address = group.seats[&lost].address.to_string();
 
@@ -372,7 +372,7 @@ async fn a_change_that_makes_no_sense_is_refused_with_the_reason() {
     // A group of one, whose member cannot be added to another, nor leave its own.
     let foreign = group.seat(8).await;
     let mut config = group.config(8);
-    config.founding = Founding::Alone;
+    config.consensus.founding = Founding::Alone;
     let alone = group.start_with(8, config).await.unwrap();
     let error = leader.add_member(8, &foreign).await.unwrap_err();
     assert!(

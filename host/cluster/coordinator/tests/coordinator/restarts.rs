@@ -49,7 +49,7 @@ async fn a_restart_after_a_snapshot_replays_only_the_rest() {
 
 #[tokio::test]
 async fn snapshots_are_taken_by_themselves_and_shorten_the_log() {
-    let node = Node::with(|config| config.snapshot_every = 10).await;
+    let node = Node::with(|config| config.consensus.snapshot_every = 10).await;
     make_ready(&node.coordinator).await;
     for task in 1..=60 {
         let _ = node.submit(task).await;

@@ -134,9 +134,10 @@ impl Member {
         let verifier = Arc::new(verifier.with_repeater(repeater));
         let mut member = member_config(config, transport)?;
         member.meters = meters.leader();
-        member.disk_hangs = Arc::clone(disk_hangs);
-        member.speeds = speeds;
-        member.settings = super::settings::shared(config, log_key.verifier(), &secret(config)?);
+        member.consensus.disk_hangs = Arc::clone(disk_hangs);
+        member.consensus.speeds = speeds;
+        member.consensus.settings =
+            super::settings::shared(config, log_key.verifier(), &secret(config)?);
         let coordinator = Coordinator::start(
             member,
             blobs.clone(),
@@ -476,24 +477,25 @@ fn member_config(
     let mut member = aureole_coordinator::Config::new(id, config.raft_dir());
     member.lease = Duration::from_millis(config.worker.lease_ms);
     if let Some(entries) = config.cluster.snapshot_entries {
-        member.snapshot_every = entries.get().into();
+        member.consensus.snapshot_every = entries.get().into();
     }
     if let Some(ms) = config.cluster.heartbeat_ms {
-        member.heartbeat = Duration::from_millis(ms);
+        member.consensus.heartbeat = Duration::from_millis(ms);
     }
-    member.tls = transport.member_tls();
-    member.hang_timeout = config.limits.hang_timeout();
+    member.consensus.tls = transport.member_tls();
+    member.consensus.hang_timeout = config.limits.hang_timeout();
     member.losses_max = config.worker.losses_max;
     member.ceilings.clone_from(&config.limits.tenants);
-    member.receipts_dir = config.data_dir.join("receipts");
-    member.address = config.cluster.advertised()?.unwrap_or_default();
+    member.consensus.receipts_dir = config.data_dir.join("receipts");
+    member.consensus.address = config.cluster.advertised()?.unwrap_or_default();
     if let Some(credentials) = transport.credentials() {
         member
+            .consensus
             .cluster
             .clone_from(&credentials.identity().name().cluster);
     }
     let members: BTreeMap<u64, String> = config.cluster.members()?;
-    member.founding = match config.cluster.founding {
+    member.consensus.founding = match config.cluster.founding {
         Founding::Alone => aureole_coordinator::Founding::Alone,
         Founding::Founders => aureole_coordinator::Founding::Founders(members),
         Founding::Join => aureole_coordinator::Founding::Join,

@@ -162,7 +162,7 @@ impl DepotError {
     pub fn code(&self) -> &'static str {
         match self {
             Self::DiskFull { .. } | Self::OutOfInodes { .. } => "node.disk_full",
-            Self::Io { source, .. } if is_full(source) => "node.disk_full",
+            Self::Io { source, .. } if is_disk_full(source) => "node.disk_full",
             Self::NoMajority { .. } => "node.no_majority",
             Self::Refused { code, .. } => code,
             _ => "node.storage",
@@ -170,9 +170,10 @@ impl DepotError {
     }
 }
 
-/// Whether a write failed because there was no room: the reserve is kept by asking first, which a
-/// neighbour on the same disk may outrun.
-fn is_full(error: &io::Error) -> bool {
+/// Returns whether a write failed for lack of bytes, inodes or quota. A neighbour on the same disk can cause that in
+/// spite of the reserve.
+#[must_use]
+pub fn is_disk_full(error: &io::Error) -> bool {
     matches!(
         error.kind(),
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded

@@ -33,7 +33,7 @@ const OWNERS: [(&str, &[&str]); 30] = [
         "snark-verifier",
         &["host/prove/kzg", "tests", "tests/bench/large"],
     ),
-    ("openraft", &["host/cluster/coordinator"]),
+    ("openraft", &["host/cluster/consensus"]),
     ("sqlx", &["host/cluster/store"]),
     ("redis", &["host/cluster/store"]),
     ("deadpool-redis", &["host/cluster/store"]),

@@ -33,7 +33,7 @@ struct Model {
 /// Adds so many tenants, and returns the ledger's state.
 pub(super) async fn grow(data: &Path, circuit: CircuitId, tenants: u64) -> anyhow::Result<State> {
     let mut config = Config::new(1, data.join("raft"));
-    config.receipts_dir = data.join("receipts");
+    config.consensus.receipts_dir = data.join("receipts");
     let depot = Depot::open(&data.join("depot"))?;
     let member = Coordinator::start(
         config,

@@ -1,46 +1,21 @@
 //! Tests a member's storage in the background, so that a health check never waits for it.
 
 use std::error::Error;
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use aureole_consensus::{StorageFault, TimedPart};
 use aureole_store::{Bucket, DepotError, RequestCounts};
-use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
 use super::Shared;
-use crate::blobs::limits::{PROBE_EVERY, QUIET_PROBE_EVERY};
-use crate::leadership::{ROOM_TO_LEAD_BYTES, ROOM_TO_LEAD_INODES, SLOW_STORE};
-use crate::{Coordinator, TimedPart};
-
-/// The part of a member's storage that fails. Its text names no path or address: clients see it.
-/// Members exchange these by their position, so a new one goes last.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum StorageFault {
-    /// The disk has reached its reserve.
-    DiskFull,
-    /// The folder of blobs cannot be used.
-    Depot,
-    /// The folder of the inputs' keys cannot be used.
-    Vault,
-    /// The object store refuses requests, or does not answer.
-    ObjectStore,
-}
+use crate::Coordinator;
+use crate::blobs::limits::{
+    PROBE_EVERY, QUIET_PROBE_EVERY, ROOM_TO_LEAD_BYTES, ROOM_TO_LEAD_INODES,
+};
 
 /// When the object store last passed its test, and the sum of its requests at the last look.
 type LastGoodProbe = Option<(Instant, RequestCounts)>;
-
-impl fmt::Display for StorageFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::DiskFull => "the coordinator's disk is full",
-            Self::Depot => "the coordinator cannot use its folder of blobs",
-            Self::Vault => "the coordinator cannot use its vault of input keys",
-            Self::ObjectStore => "the object store is down, full or refuses the coordinator",
-        })
-    }
-}
 
 /// Runs until it is stopped.
 pub(super) async fn run(shared: Arc<Shared>) {
@@ -115,7 +90,7 @@ async fn probe_store(
         let requests = u32::try_from(now.total - before.total).unwrap_or(u32::MAX);
         let mean: Option<Duration> = (now.time - before.time).checked_div(requests);
         now.failed == before.failed
-            && mean < Some(SLOW_STORE / 2)
+            && mean < Some(TimedPart::ObjectStore.slow_from() / 2)
             && at.elapsed() < QUIET_PROBE_EVERY
             && !coordinator.speeds().is_in_doubt(TimedPart::ObjectStore)
     });
