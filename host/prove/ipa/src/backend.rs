@@ -6,7 +6,7 @@ use aureole_backend::{
 };
 use aureole_ir::{CheckedCircuit, Shape};
 
-use crate::{Error, Halo2Ipa, KeyFacts, estimate::cost, rebuild::supports, verify};
+use crate::{Error, Halo2Ipa, KeyFacts, estimate::cost, rebuild::supports};
 
 impl Backend for Halo2Ipa {
     fn name(&self) -> &'static str {
@@ -57,7 +57,8 @@ impl Backend for Halo2Ipa {
         proofs: &[(&[u8], &[u8])],
     ) -> Result<Vec<Verdict>, Error> {
         witness_count(circuit, witnesses as usize)?;
-        verify::batch(circuit, &*self.verifying(circuit)?, witnesses, proofs)
+        self.verifying(circuit)?
+            .verify_batch(circuit, witnesses, proofs)
     }
 
     fn contract_for(&self, circuit: &CheckedCircuit, _: u32) -> Result<Option<Contract>, Error> {

@@ -38,34 +38,37 @@ impl VerifyingKeys {
             Err(reason) => Ok(Verdict::Invalid { reason }),
         }
     }
-}
 
-/// Verifies proofs of so many witnesses each, sharing the one large MSM.
-pub(crate) fn batch(
-    circuit: &CheckedCircuit,
-    keys: &VerifyingKeys,
-    witnesses: u32,
-    proofs: &[(&[u8], &[u8])],
-) -> Result<Vec<Verdict>, Error> {
-    let mut verdicts = vec![Verdict::Valid; proofs.len()];
-    let mut items = Vec::with_capacity(proofs.len());
-    for (index, claim) in proofs.iter().enumerate() {
-        match item(circuit, keys, witnesses, index, *claim)? {
-            Ok(item) => items.push(item),
-            Err(reason) => set(&mut verdicts, index, Verdict::Invalid { reason }),
+    /// Verifies proofs of so many witnesses each, sharing the one large MSM. A pair has the public inputs and the proof.
+    ///
+    /// # Errors
+    /// As [`VerifyingKeys::verify`].
+    pub fn verify_batch(
+        &self,
+        circuit: &CheckedCircuit,
+        witnesses: u32,
+        proofs: &[(&[u8], &[u8])],
+    ) -> Result<Vec<Verdict>, Error> {
+        let mut verdicts = vec![Verdict::Valid; proofs.len()];
+        let mut items = Vec::with_capacity(proofs.len());
+        for (index, claim) in proofs.iter().enumerate() {
+            match item(circuit, self, witnesses, index, *claim)? {
+                Ok(item) => items.push(item),
+                Err(reason) => set(&mut verdicts, index, Verdict::Invalid { reason }),
+            }
         }
-    }
-    for batch in items.chunks(BATCH_MAX) {
-        let valid = SIEVE.sift(batch.len(), |group| match &batch[group] {
-            [item] => verify_one(keys, item).map(|verdict| verdict.is_valid()),
-            group => all_valid(keys, group),
-        })?;
-        for (item, _) in batch.iter().zip(valid).filter(|(_, valid)| !valid) {
-            let reason = Reason::Proof;
-            set(&mut verdicts, item.index, Verdict::Invalid { reason });
+        for batch in items.chunks(BATCH_MAX) {
+            let valid = SIEVE.sift(batch.len(), |group| match &batch[group] {
+                [item] => verify_one(self, item).map(|verdict| verdict.is_valid()),
+                group => all_valid(self, group),
+            })?;
+            for (item, _) in batch.iter().zip(valid).filter(|(_, valid)| !valid) {
+                let reason = Reason::Proof;
+                set(&mut verdicts, item.index, Verdict::Invalid { reason });
+            }
         }
+        Ok(verdicts)
     }
-    Ok(verdicts)
 }
 
 /// Passes the instance columns of several witnesses in the form that halo2 takes.

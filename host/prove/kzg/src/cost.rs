@@ -103,7 +103,8 @@ pub(crate) fn key_bytes(shape: &Shape) -> u64 {
 }
 
 /// Bytes that a verifying key keeps once it is made, which is far less than the peak of making it.
-pub(crate) fn verifying_key_bytes(shape: &Shape) -> u64 {
+#[must_use]
+pub fn verifying_key_bytes(shape: &Shape) -> u64 {
     sum(&[
         // Twiddles in both directions, for each size from the rows to the extended rows.
         mul(4 * ELEMENT, extended_rows(shape)),

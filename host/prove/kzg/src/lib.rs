@@ -25,6 +25,7 @@ mod warm;
 pub use aureole_backend::SecondPhase;
 pub use backend::Halo2Kzg;
 pub use contract::{CONTRACT_ABI, Contract, SOLC_SETTINGS, SOLC_VERSION};
+pub use cost::verifying_key_bytes;
 pub use error::{Error, ParamsFault};
 pub use keys::{CRATES, VerifyingKeys, supports};
 pub use limits::{CONTRACT_BYTES_MAX, K_BUILT_IN, K_MAX, K_SLOW};

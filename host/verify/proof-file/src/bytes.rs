@@ -15,14 +15,14 @@ use crate::limits::CIRCUIT_BYTES_MAX;
 const LEVEL: u8 = 6;
 
 /// Bytes that the file has in base64, with padding.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Bytes(pub Vec<u8>);
 
 /// A circuit's canonical bytes. The file has them compressed with zlib. A small proof file has none.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct CircuitBytes(Form);
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Form {
     Absent,
     Plain(Vec<u8>),

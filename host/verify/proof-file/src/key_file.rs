@@ -11,7 +11,7 @@ use crate::{Bytes, CircuitBytes, Error, FORMAT};
 pub const KEY_FORMAT: &str = "aureole-key/1";
 
 /// The verifying key of a circuit over BN254. Its recipient trusts all of it, so it must not come with the proof.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KeyFile {
     /// [`KEY_FORMAT`].

@@ -1,22 +1,24 @@
-//! From a file to its verdict.
+//! From a file to its verdict: what is checked before its proof, and what after.
 
-use aureole_backend::{Verdict as Holds, circuit_limits, witness_count};
-use aureole_ipa::{K_MAX, VerifyingKeys};
-use aureole_ir::{Backend, CheckedCircuit, Circuit};
+use aureole_backend::witness_count;
+use aureole_ir::{Backend, CheckedCircuit};
 use aureole_proof_file::{Presentation, ProofFile};
+use aureole_receipts::TrustedKeys;
 use serde_json::Value;
 
 use crate::applications::Application;
+use crate::batch::Group;
 use crate::comparison::{Comparison, ComparisonFailure};
 use crate::error::quoted;
 #[cfg(feature = "evm")]
-use crate::key_file::verify as with_key_file;
+use crate::key_file::find_key as with_key_file;
+use crate::keys::{Claim, Fault};
 use crate::limits::WORK_DEFAULT;
 use crate::public_inputs::PublicInputs;
 use crate::verdict::{UNKNOWN_GROUP, UNKNOWN_KEY};
 use crate::{
-    About, CeremonyUsed, Error, Expectation, Options, Outcome, Parameters, Publication, Reason,
-    ReasonCode, Recipient, Trust, Verdict, known, reading, receipt, work,
+    About, CeremonyUsed, Error, Expectation, Options, Outcome, Publication, Reason, ReasonCode,
+    Recipient, Request, Trust, Verdict, known, reading, receipt, work,
 };
 
 /// What a proof system is asked.
@@ -25,165 +27,200 @@ pub(crate) struct Statement<'a> {
     pub(crate) circuit: &'a CheckedCircuit,
     pub(crate) witnesses: u32,
     /// The public inputs, 32 bytes each.
-    pub(crate) flat: &'a [u8],
+    pub(crate) flat: Vec<u8>,
 }
 
-/// What a proof system answers.
+/// The key that a proof is to be checked with, or why there is none.
 #[derive(Default)]
 pub(crate) struct Finding {
-    /// The digest of the key that was used. Without one, there is a fault.
+    /// The digest of the key that is used. Without one, there is a fault.
     pub(crate) key_digest: Option<String>,
     /// Whether the key was read from the file, and not made of the circuit.
     pub(crate) is_key_from_file: bool,
     pub(crate) ceremony: Option<CeremonyUsed>,
-    pub(crate) fault: Option<Reason>,
+    pub(crate) fault: Fault,
 }
 
-/// Verifies a file. Accept its proof only if the verdict's outcome is [`Outcome::Verified`].
-///
-/// For a circuit over BN254 of a degree above 5, halo2-axiom needs `MAX_DEGREE=129` in the environment.
-///
-/// # Errors
-/// When the file cannot be checked: it is malformed or too much work, its parameters cannot be had, or an
-/// expectation cannot be read.
-pub fn verify(
-    file: &ProofFile,
-    recipient: &Recipient,
-    parameters: &dyn Parameters,
-) -> Result<Verdict, Error> {
-    verify_with(file, recipient, &Options::default(), parameters)
+/// A file after the checks that come before its proof's.
+pub(crate) enum Stage<'a> {
+    Refused(Box<Verdict>),
+    /// Its group has its key.
+    AwaitsProof(Box<Case<'a>>),
 }
 
-/// As [`verify`], with a published file, key files, a key of the recipient's own, or another limit on the work.
-///
-/// # Errors
-/// As [`verify`].
-pub fn verify_with(
-    file: &ProofFile,
-    recipient: &Recipient,
-    options: &Options,
-    parameters: &dyn Parameters,
-) -> Result<Verdict, Error> {
-    file.check()?;
-    let log_keys = receipt::log_keys(&recipient.log_keys)?;
-    let max_work = options.max_work.unwrap_or(WORK_DEFAULT);
-    recipient.check(options)?;
-    // The file's digest only picks among the recipient's keys. The proof is then verified under that key.
-    let key_files = options.key_files.as_deref().unwrap_or_default();
-    let key_file = key_files
-        .iter()
-        .find(|key| key.key_digest == file.key_digest);
-    if key_file.is_none() && options.key_files.is_some() {
-        return Ok(Verdict::of_other_key(file, key_files.len()));
-    }
-    let circuit = {
-        let bytes = key_file.map_or(&file.circuit, |key| &key.outline).bytes()?;
-        work::admit(work::of_reading(&bytes), max_work)?;
-        Circuit::decode(&bytes)?
-    };
-    let circuit = circuit.check(&circuit_limits(K_MAX))?;
-    let witnesses = witness_count(&circuit, file.inputs.unwrap_or(1) as usize);
-    let public_inputs = PublicInputs::read(file, circuit.circuit())?;
-    let flat = public_inputs.flat();
-    let statement = Statement {
-        file,
-        circuit: &circuit,
-        witnesses: witnesses.map_err(Error::key)?,
-        flat: &flat,
-    };
-    let (found, circuit_digest) = match key_file {
-        Some(key) => (
-            with_key_file(&statement, key, recipient)?,
-            key.circuit_digest.to_ascii_lowercase(),
-        ),
-        None => (
-            check_proof(&statement, recipient, max_work, parameters)?,
-            circuit.digest().to_string(),
-        ),
-    };
+/// All that a verdict is made of, but for the result of checking the proof.
+pub(crate) struct Case<'a> {
+    request: Request<'a>,
+    pub(crate) statement: Statement<'a>,
+    public_inputs: PublicInputs,
+    log_keys: Option<TrustedKeys>,
+    circuit_digest: String,
+    found: Finding,
+}
 
-    let known = found.key_digest.as_deref().and_then(|key| {
-        let key_from_file = found.is_key_from_file.then_some(key);
-        known::find(&circuit_digest, key_from_file)
-    });
-    let is_named = recipient.digests().is_some() || key_file.is_some();
-    let trust = match (&found.key_digest, known) {
-        (Some(_), _) if is_named => Trust::Named,
-        (_, Some(_)) => Trust::FirstParty,
-        (Some(key), _) if options.own_key.as_ref() == Some(key) => Trust::Own,
-        _ => Trust::None,
-    };
-    let presentation = known.map_or(&file.presentation, |(plugin, _)| &plugin.presentation);
-    let plugin = known.map(|(plugin, _)| plugin.name.as_str());
-    let mut inputs = public_inputs.shown(circuit.circuit(), presentation);
-    let opened = match plugin.and_then(Application::of_plugin) {
-        Some(application) => application.open_attachment(file.attachment.as_ref(), &mut inputs),
-        None => Ok(None),
-    };
-    let attached_claim = opened.ok().flatten();
-    let proof = Comparison {
-        inputs: &inputs,
-        plugin,
-        presentation,
-    };
+// === impl Stage ===
 
-    let changed = opened.err().map(|it| Reason::new(ReasonCode::Proof, it));
-    let compared = match found.fault.or(changed).or_else(|| revocation(file)) {
-        Some(reason) => Err(reason),
-        None => compare(&proof, recipient, options)?,
-    };
-    let (checked, expected) = match compared {
-        Ok(met) => (receipt::check(file, &flat, log_keys.as_ref()), met),
-        Err(reason) => (Err(reason), Vec::new()),
-    };
-    let holds = checked.is_ok();
-    let is_verified = holds && trust != Trust::None;
-    let expects = !expected.is_empty() || options.published.is_some();
-    let code = match expects {
-        true => ReasonCode::Expectation,
-        false => ReasonCode::UnknownKey,
-    };
-    let unmet = (!is_verified).then(|| Reason::new(code, UNKNOWN_KEY));
-    let published = publication(&proof, recipient, options).filter(|_| is_verified);
-    let has_unknown_group = published == Some(Publication::NotCompared)
-        && plugin.and_then(Application::of_plugin) == Some(Application::Member);
-    let unmet =
-        unmet.or(has_unknown_group.then(|| Reason::new(ReasonCode::Expectation, UNKNOWN_GROUP)));
-    let about = |plugin: &str, params: Option<&Value>, how: &Presentation| {
-        let claims = inputs.iter().filter(|_| holds).filter_map(|input| {
-            let own = attached_claim.map(|template| template(input));
-            Some(reading::claim(
-                own.as_ref().or(how.claim.as_ref())?,
-                input,
-                params,
-            ))
-        });
-        About {
-            plugin: plugin.to_owned(),
-            params: params.cloned(),
-            claims: claims.collect(),
+impl<'a> Stage<'a> {
+    pub(crate) fn of(request: Request<'a>, group: &'a Group<'_>) -> Result<Self, Error> {
+        let Request {
+            file,
+            recipient,
+            options,
+        } = request;
+        file.check()?;
+        let log_keys = receipt::log_keys(&recipient.log_keys)?;
+        let max_work = options.max_work.unwrap_or(WORK_DEFAULT);
+        recipient.check(options)?;
+        let key_file = request.key_file();
+        if let (None, Some(key_files)) = (key_file, &options.key_files) {
+            let verdict = Verdict::of_other_key(file, key_files.len());
+            return Ok(Self::Refused(Box::new(verdict)));
         }
-    };
-    Ok(Verdict {
-        outcome: match (holds, trust) {
-            (false, _) => Outcome::Invalid,
-            (true, Trust::None) => Outcome::UnknownKey,
-            (true, _) if has_unknown_group => Outcome::NotCompared,
-            (true, _) => Outcome::Verified,
-        },
-        reason: checked.clone().err().or(unmet),
-        trust,
-        key_digest: found.key_digest.unwrap_or_else(|| file.key_digest.clone()),
-        first_party: known
-            .map(|(plugin, it)| about(&plugin.name, Some(&it.params), &plugin.presentation)),
-        sender: about(&file.plugin, file.params.as_ref(), &file.presentation),
-        expected: if is_verified { expected } else { Vec::new() },
-        published,
-        ceremony: found.ceremony,
-        receipt: checked.ok().flatten(),
-        attachment: file.attachment.clone().filter(|_| attached_claim.is_none()),
-        inputs,
-    })
+        let circuit =
+            group.circuit(key_file.map_or(&file.circuit, |key| &key.outline), max_work)?;
+        let witnesses = witness_count(circuit, file.inputs.unwrap_or(1) as usize);
+        let public_inputs = PublicInputs::read(file, circuit.circuit())?;
+        let statement = Statement {
+            file,
+            circuit,
+            witnesses: witnesses.map_err(Error::key)?,
+            flat: public_inputs.flat(),
+        };
+        let (mut found, circuit_digest) = match key_file {
+            Some(key) => (
+                with_key_file(&statement, key, recipient, group)?,
+                key.circuit_digest.to_ascii_lowercase(),
+            ),
+            None => (
+                find_key(&statement, recipient, max_work, group)?,
+                circuit.digest().to_string(),
+            ),
+        };
+        let refusal = found.fault.take();
+        let case = Case {
+            request,
+            statement,
+            public_inputs,
+            log_keys,
+            circuit_digest,
+            found,
+        };
+        Ok(match refusal {
+            Some(reason) => Self::Refused(Box::new(case.conclude(Some(reason))?)),
+            None => Self::AwaitsProof(Box::new(case)),
+        })
+    }
+}
+
+// === impl Statement ===
+
+impl Statement<'_> {
+    pub(crate) fn claim(&self) -> Claim<'_> {
+        (&self.flat, &self.file.proof.0)
+    }
+}
+
+// === impl Case ===
+
+impl Case<'_> {
+    /// The verdict, given the fault of the key or of the proof.
+    pub(crate) fn conclude(self, fault: Fault) -> Result<Verdict, Error> {
+        let Self {
+            request:
+                Request {
+                    file,
+                    recipient,
+                    options,
+                },
+            statement: Statement { circuit, flat, .. },
+            public_inputs,
+            log_keys,
+            circuit_digest,
+            found,
+        } = self;
+        let known = found.key_digest.as_deref().and_then(|key| {
+            let key_from_file = found.is_key_from_file.then_some(key);
+            known::find(&circuit_digest, key_from_file)
+        });
+        let is_named = recipient.digests().is_some() || options.key_files.is_some();
+        let trust = match (&found.key_digest, known) {
+            (Some(_), _) if is_named => Trust::Named,
+            (_, Some(_)) => Trust::FirstParty,
+            (Some(key), _) if options.own_key.as_ref() == Some(key) => Trust::Own,
+            _ => Trust::None,
+        };
+        let presentation = known.map_or(&file.presentation, |(plugin, _)| &plugin.presentation);
+        let plugin = known.map(|(plugin, _)| plugin.name.as_str());
+        let mut inputs = public_inputs.shown(circuit.circuit(), presentation);
+        let opened = match plugin.and_then(Application::of_plugin) {
+            Some(application) => application.open_attachment(file.attachment.as_ref(), &mut inputs),
+            None => Ok(None),
+        };
+        let attached_claim = opened.ok().flatten();
+        let proof = Comparison {
+            inputs: &inputs,
+            plugin,
+            presentation,
+        };
+
+        let changed = opened.err().map(|it| Reason::new(ReasonCode::Proof, it));
+        let compared = match fault.or(changed).or_else(|| revocation(file)) {
+            Some(reason) => Err(reason),
+            None => compare(&proof, recipient, options)?,
+        };
+        let (checked, expected) = match compared {
+            Ok(met) => (receipt::check(file, &flat, log_keys.as_ref()), met),
+            Err(reason) => (Err(reason), Vec::new()),
+        };
+        let holds = checked.is_ok();
+        let is_verified = holds && trust != Trust::None;
+        let expects = !expected.is_empty() || options.published.is_some();
+        let code = match expects {
+            true => ReasonCode::Expectation,
+            false => ReasonCode::UnknownKey,
+        };
+        let unmet = (!is_verified).then(|| Reason::new(code, UNKNOWN_KEY));
+        let published = publication(&proof, recipient, options).filter(|_| is_verified);
+        let has_unknown_group = published == Some(Publication::NotCompared)
+            && plugin.and_then(Application::of_plugin) == Some(Application::Member);
+        let unmet = unmet
+            .or(has_unknown_group.then(|| Reason::new(ReasonCode::Expectation, UNKNOWN_GROUP)));
+        let about = |plugin: &str, params: Option<&Value>, how: &Presentation| {
+            let claims = inputs.iter().filter(|_| holds).filter_map(|input| {
+                let own = attached_claim.map(|template| template(input));
+                Some(reading::claim(
+                    own.as_ref().or(how.claim.as_ref())?,
+                    input,
+                    params,
+                ))
+            });
+            About {
+                plugin: plugin.to_owned(),
+                params: params.cloned(),
+                claims: claims.collect(),
+            }
+        };
+        Ok(Verdict {
+            outcome: match (holds, trust) {
+                (false, _) => Outcome::Invalid,
+                (true, Trust::None) => Outcome::UnknownKey,
+                (true, _) if has_unknown_group => Outcome::NotCompared,
+                (true, _) => Outcome::Verified,
+            },
+            reason: checked.clone().err().or(unmet),
+            trust,
+            key_digest: found.key_digest.unwrap_or_else(|| file.key_digest.clone()),
+            first_party: known
+                .map(|(plugin, it)| about(&plugin.name, Some(&it.params), &plugin.presentation)),
+            sender: about(&file.plugin, file.params.as_ref(), &file.presentation),
+            expected: if is_verified { expected } else { Vec::new() },
+            published,
+            ceremony: found.ceremony,
+            receipt: checked.ok().flatten(),
+            attachment: file.attachment.clone().filter(|_| attached_claim.is_none()),
+            inputs,
+        })
+    }
 }
 
 /// Returns the expectations that the proof meets, or the first value that is not a published or an expected one.
@@ -220,12 +257,12 @@ fn publication(
     })
 }
 
-/// Verifies the proof. A finding has a key digest only if that is the file's, and among any that the recipient has named.
-fn check_proof(
+/// Gets the circuit's key. A finding has its digest only if that is the file's, and among any that the recipient has named.
+fn find_key(
     statement: &Statement<'_>,
     recipient: &Recipient,
     max_work: u64,
-    parameters: &dyn Parameters,
+    group: &Group<'_>,
 ) -> Result<Finding, Error> {
     let said = &statement.file.key_digest;
     if let Some(named) = recipient.digests()
@@ -236,15 +273,16 @@ fn check_proof(
         let message = other_key(said, named.len());
         return Ok(Finding::refused(ReasonCode::OtherKey, message));
     }
-    // A named key bounds nothing: only the work shows whether the circuit has that key.
+    // A named key bounds nothing: only the work shows whether the circuit has that key. A kept key counts as work too,
+    // so that a verdict never depends on earlier files.
     if known::find(&statement.circuit.digest().to_string(), None).is_none() {
-        work::admit(work::of_verifying(statement, parameters), max_work)?;
+        work::admit(work::of_verifying(statement, group.parameters), max_work)?;
     }
     let found = match statement.circuit.circuit().backend {
-        Backend::Halo2Ipa => with_ipa(statement, parameters)?,
+        Backend::Halo2Ipa => with_ipa(statement.circuit, group)?,
         #[cfg(feature = "evm")]
         Backend::Halo2Kzg { .. } | Backend::Halo2KzgWith { .. } => {
-            crate::evm::verify(statement, recipient, parameters)?
+            crate::evm::find_key(statement, recipient, group)?
         }
         other => return Err(Error::Backend(other.name())),
     };
@@ -266,21 +304,18 @@ fn with_key_file(
     statement: &Statement<'_>,
     _: &aureole_proof_file::KeyFile,
     _: &Recipient,
+    _: &Group<'_>,
 ) -> Result<Finding, Error> {
     Err(Error::Backend(statement.circuit.circuit().backend.name()))
 }
 
-fn with_ipa(statement: &Statement<'_>, parameters: &dyn Parameters) -> Result<Finding, Error> {
-    let Statement { file, circuit, .. } = *statement;
-    let params = parameters.pasta(circuit).map_err(Error::Parameters)?;
-    let keys = VerifyingKeys::new(circuit, params).map_err(Error::key)?;
-    let holds = keys.verify(circuit, statement.witnesses, statement.flat, &file.proof.0);
+fn with_ipa(circuit: &CheckedCircuit, group: &Group<'_>) -> Result<Finding, Error> {
+    let key = group.key(|keys| {
+        let params = group.parameters.pasta(circuit);
+        keys.pasta(circuit, params.map_err(Error::Parameters)?)
+    })?;
     Ok(Finding {
-        key_digest: Some(keys.key_digest().to_string()),
-        fault: match holds.map_err(Error::key)? {
-            Holds::Valid => None,
-            Holds::Invalid { reason } => Some(Reason::new(ReasonCode::Proof, reason.to_string())),
-        },
+        key_digest: Some(key.digest.clone()),
         ..Finding::default()
     })
 }

@@ -1,22 +1,21 @@
-//! Verifies proofs over BN254, with the file's verifying key or with a ceremony's parameters.
+//! Finds the key of a proof over BN254: the file's verifying key, or one made with a ceremony's parameters.
 
-use std::sync::Arc;
-
-use aureole_backend::KeyDigest;
-use aureole_kzg::{CeremonyName, Error as KzgError, ProofFormat, VerifyingKeys};
+use aureole_kzg::{CeremonyName, Error as KzgError};
 use aureole_proof_file::ProofFile;
 
+use crate::batch::Group;
 use crate::check::{Finding, Statement};
 use crate::error::quoted;
-use crate::{CeremonyUsed, Error, Parameters, Reason, ReasonCode, Recipient};
+use crate::keys::{Fault, Key};
+use crate::{CeremonyUsed, Error, Reason, ReasonCode, Recipient};
 
 pub(crate) const FORGEABLE: &str =
     "the node that made the proof was started with `--unsafe-setup`: anybody can forge such proofs";
 
-pub(crate) fn verify(
+pub(crate) fn find_key(
     statement: &Statement<'_>,
     recipient: &Recipient,
-    parameters: &dyn Parameters,
+    group: &Group<'_>,
 ) -> Result<Finding, Error> {
     let Statement { file, circuit, .. } = *statement;
     let named = CeremonyName::of(circuit.circuit()).map_err(Error::key)?;
@@ -28,22 +27,23 @@ pub(crate) fn verify(
     if let Some(refusal) = refusal.or_else(|| stored.and(distrust(used, recipient))) {
         return Ok(refusal);
     }
-    let keys = match stored {
-        Some(stored) => {
-            let admitted = parameters.admit_stored_key(circuit);
-            admitted.map_err(Error::Parameters)?;
-            VerifyingKeys::from_stored(circuit, stored)
-        }
-        None => {
-            let params = parameters.ceremony(circuit).map_err(Error::Parameters)?;
-            VerifyingKeys::new(Arc::new(circuit.clone()), params)
-        }
-    };
-    let keys = keys.map_err(Error::key)?;
+    let key = group.key(|keys| {
+        let key = match stored {
+            Some(stored) => {
+                let admitted = group.parameters.admit_stored_key(circuit);
+                admitted.map_err(Error::Parameters)?;
+                keys.stored(circuit, circuit.digest(), stored)
+            }
+            None => {
+                let params = group.parameters.ceremony(circuit);
+                keys.of_ceremony(circuit, params.map_err(Error::Parameters)?)
+            }
+        };
+        key.map_err(Error::key)
+    })?;
     Ok(Finding {
-        key_digest: Some(KeyDigest(keys.digest()).to_string()),
         is_key_from_file: stored.is_some(),
-        ..judge(statement, &keys, used)?
+        ..accepted(key, used)
     })
 }
 
@@ -77,29 +77,26 @@ pub(crate) fn distrust(used: CeremonyName, recipient: &Recipient) -> Option<Find
     Some(Finding::refused(ReasonCode::UnknownCeremony, message))
 }
 
-/// Has halo2-axiom check the proof. The caller adds the key's digest to the finding.
-pub(crate) fn judge(
-    statement: &Statement<'_>,
-    keys: &VerifyingKeys,
-    used: CeremonyName,
-) -> Result<Finding, Error> {
-    let proof = [(statement.flat, statement.file.proof.0.as_slice())];
-    let format = ProofFormat::of(statement.circuit);
-    let mut results = keys.verify_batch_of(statement.witnesses, &proof, format);
-    let fault = match results.pop().unwrap_or(Err(KzgError::Invalid)) {
-        Ok(()) => None,
-        Err(error @ (KzgError::Invalid | KzgError::ProofLength { .. } | KzgError::Refused(_))) => {
-            Some(Reason::new(ReasonCode::Proof, error.to_string()))
-        }
-        Err(error) => return Err(Error::key(error)),
-    };
+/// The finding for a key whose ceremony the recipient trusts.
+pub(crate) fn accepted(key: &Key, used: CeremonyName) -> Finding {
     let ceremony = CeremonyUsed {
         name: used.to_string(),
         known: used.known().is_some(),
     };
-    Ok(Finding {
+    Finding {
+        key_digest: Some(key.digest.clone()),
         ceremony: Some(ceremony),
-        fault,
         ..Finding::default()
-    })
+    }
+}
+
+/// Tells a proof that does not hold from a failure of halo2-axiom.
+pub(crate) fn fault(result: Result<(), KzgError>) -> Result<Fault, Error> {
+    match result {
+        Ok(()) => Ok(None),
+        Err(error @ (KzgError::Invalid | KzgError::ProofLength { .. } | KzgError::Refused(_))) => {
+            Ok(Some(Reason::new(ReasonCode::Proof, error.to_string())))
+        }
+        Err(error) => Err(Error::key(error)),
+    }
 }

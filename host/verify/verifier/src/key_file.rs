@@ -1,4 +1,4 @@
-//! Makes key files, and verifies proofs with them.
+//! Makes key files, and reads their keys.
 //!
 //! A key's digest is made of the circuit's digest, the parameters' digest, and halo2's key with its gates and
 //! commitments. A key file has all three, so a verifier computes the digest again. The names of the public inputs, the
@@ -11,6 +11,7 @@ use aureole_ir::{CheckedCircuit, CircuitDigest};
 use aureole_kzg::{CeremonyName, ParamsDigest, VerifyingKeys};
 use aureole_proof_file::{Bytes, CircuitBytes, KEY_FORMAT, KeyFile};
 
+use crate::batch::Group;
 use crate::check::{Finding, Statement};
 use crate::error::quoted;
 use crate::{Error, Recipient, evm};
@@ -38,18 +39,21 @@ pub fn key_file(circuit: &CheckedCircuit, verifying_key: &[u8]) -> Result<KeyFil
     })
 }
 
-/// Verifies a proof under the recipient's key. The statement's circuit is the key file's outline.
-pub(crate) fn verify(
+/// Reads the recipient's key. The statement's circuit is the key file's outline.
+pub(crate) fn find_key(
     statement: &Statement<'_>,
     key: &KeyFile,
     recipient: &Recipient,
+    group: &Group<'_>,
 ) -> Result<Finding, Error> {
     let stored = &key.verifying_key.0;
-    let keys = VerifyingKeys::from_stored(statement.circuit, stored).map_err(damaged)?;
-    let circuit = ParamsDigest::from_hex(&key.circuit_digest)
+    let whole = ParamsDigest::from_hex(&key.circuit_digest)
         .ok_or_else(|| damaged("`circuit_digest` needs 64 hex digits"))?;
-    let digest = KeyDigest(keys.digest_for(CircuitDigest(circuit.0))).to_string();
-    if digest != key.key_digest {
+    let read = group.key(|keys| {
+        let read = keys.stored(statement.circuit, CircuitDigest(whole.0), stored);
+        read.map_err(damaged)
+    })?;
+    if read.digest != key.key_digest {
         return Err(damaged("its key does not have the digest that it names"));
     }
     let ceremony = CeremonyName::of_stored_key(stored).map_err(damaged)?;
@@ -64,9 +68,8 @@ pub(crate) fn verify(
         return Ok(refusal);
     }
     Ok(Finding {
-        key_digest: Some(digest),
         is_key_from_file: true,
-        ..evm::judge(statement, &keys, ceremony)?
+        ..evm::accepted(read, ceremony)
     })
 }
 

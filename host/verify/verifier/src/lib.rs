@@ -1,6 +1,7 @@
 //! Verifies a proof file without a node, and says which key it trusted.
 //!
 //! [`verify`] is the entry point. It uses no network, clock or store, and stock halo2 checks the proof.
+//! The process keeps the keys that it has made in memory, and [`verify_many`] checks many proofs together.
 //!
 //! The sender chose everything in a file. A key's digest binds the circuit, with its ceremony and the
 //! names of its public inputs. It does not bind the plugin's name, parameters or presentation: a
@@ -8,6 +9,8 @@
 
 pub mod amount;
 mod applications;
+mod batch;
+mod cache;
 mod check;
 mod comparison;
 mod error;
@@ -15,6 +18,7 @@ mod error;
 mod evm;
 #[cfg(feature = "evm")]
 mod key_file;
+mod keys;
 mod known;
 pub mod limits;
 mod parameters;
@@ -27,7 +31,7 @@ mod work;
 
 pub use applications::{BallotTerms, Holding, Published};
 pub use aureole_ipa::PastaParams;
-pub use check::{verify, verify_with};
+pub use batch::{Request, verify, verify_many, verify_with};
 pub use error::{Cause, Error};
 #[cfg(feature = "evm")]
 pub use key_file::key_file;

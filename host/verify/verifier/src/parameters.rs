@@ -1,17 +1,22 @@
 //! Where a verifier gets public parameters. They never come from the proof's file.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use aureole_ipa::{PastaParams, params_in_memory};
 use aureole_ir::CheckedCircuit;
 
 use crate::Cause;
+use crate::cache::Cache;
+use crate::keys::params_bytes;
 
 /// Largest k that [`Computed`] accepts. A sender chooses k, and each step doubles the work.
 const COMPUTED_K_MAX: u32 = 16;
 
-/// The caller's source of public parameters. One method is called just before the key is made, so
-/// it can also announce the work, or decline it.
+/// Bytes of the parameters that [`Computed`] keeps: room for all sizes, which halve with each step of k.
+const COMPUTED_BYTES_MAX: u64 = 16 << 20;
+
+/// The caller's source of public parameters. One method is called just before a key is made or taken from the kept
+/// ones, so it can also decline a circuit. Keep the parameters in memory, because a later file asks for them again.
 pub trait Parameters {
     /// The parameters of a circuit over Pasta.
     ///
@@ -45,14 +50,18 @@ pub trait Parameters {
     }
 }
 
-/// Computes the parameters over Pasta for each proof, up to 2^16 rows.
+/// Computes the parameters over Pasta for up to 2^16 rows. The process keeps each size.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Computed;
 
 impl Parameters for Computed {
     fn pasta(&self, circuit: &CheckedCircuit) -> Result<Arc<PastaParams>, Cause> {
+        static KEPT: LazyLock<Cache<PastaParams>> =
+            LazyLock::new(|| Cache::new(COMPUTED_BYTES_MAX));
         match circuit.shape().k {
-            k @ ..=COMPUTED_K_MAX => Ok(Arc::new(params_in_memory(k, &[])?)),
+            k @ ..=COMPUTED_K_MAX => KEPT.get_or([k as u8; 32], || {
+                Ok((params_in_memory(k, &[])?, params_bytes(circuit)))
+            }),
             k => Err(format!(
                 "the circuit has 2^{k} rows, and the limit here is 2^{COMPUTED_K_MAX}: use `aureole verify`"
             )

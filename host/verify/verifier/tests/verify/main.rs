@@ -6,6 +6,7 @@
     reason = "a test stops at the first broken fact"
 )]
 
+mod batches;
 mod bundled;
 mod demands;
 mod files;
