@@ -80,7 +80,7 @@ pub(crate) struct Manifest {
 }
 
 /// What a proof with KZG depends on besides its circuit.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Kzg {
     /// SHA-256 of the ceremony's parameters in halo2's own form, for the circuit's number of rows.

@@ -1,6 +1,6 @@
 //! A bundle as one file, in the format `aureole-proof/1`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
@@ -12,12 +12,23 @@ use aureole_worker_engine::together;
 use super::{Bundle, Manifest, read_bounded};
 use crate::print;
 
-/// Reads a proof file; nothing in it is checked yet but its form.
-pub(super) fn read(path: &Path) -> anyhow::Result<Bundle> {
+/// Reads a proof file, and leaves its circuit compressed. Nothing in it is checked yet but its form.
+pub(crate) fn read_compressed(path: &Path) -> anyhow::Result<ProofFile> {
     let file = match ProofFile::read(&read_bounded(path, FILE_BYTES_MAX as u64)?) {
         Err(error @ (Error::Encoding | Error::Foreign(_))) => bail!(not_a_proof(path, &error)),
         read => read.with_context(|| print::foreign(path.display()))?,
     };
+    let names = BTreeSet::from_iter(file.public_inputs.iter().map(|input| &input.name));
+    ensure!(
+        names.len() == file.public_inputs.len(),
+        "the proof file has a public input twice: get the file again"
+    );
+    Ok(file)
+}
+
+/// Reads a proof file with its circuit.
+pub(super) fn read(path: &Path) -> anyhow::Result<Bundle> {
+    let file = read_compressed(path)?;
     let circuit = match file.circuit.is_absent() {
         true => Vec::new(),
         false => file.circuit.bytes()?.into_owned(),
@@ -25,10 +36,6 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Bundle> {
     let circuit = together::mark(file.inputs, circuit);
     let named = file.public_inputs.iter();
     let named = BTreeMap::from_iter(named.map(|it| (it.name.clone(), it.values.clone())));
-    ensure!(
-        named.len() == file.public_inputs.len(),
-        "the proof file has a public input twice: get the file again"
-    );
     let digest = Digest::of(&circuit).to_string();
     Ok(Bundle {
         manifest: Manifest::new(file.plugin.clone(), digest, file.key_digest.clone(), named),

@@ -1,6 +1,6 @@
 //! The parameters that this user has imported for Ethereum, and what verification needs of them.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context as _, ensure};
 use aureole_client::{ceremony, rest::CheckReport};
@@ -20,6 +20,13 @@ pub(super) fn imported() -> anyhow::Result<ParamsDir> {
     Ok(ParamsDir::open(or_temporary(imported_dir())?)?)
 }
 
+/// The same for a command that verifies many files, and so must read each size only once.
+fn imported_and_kept() -> anyhow::Result<&'static ParamsDir> {
+    static KEPT: OnceLock<ParamsDir> = OnceLock::new();
+    let opened = imported()?;
+    Ok(KEPT.get_or_init(|| opened))
+}
+
 /// The same for an import, whose files must last.
 pub(super) fn for_import() -> anyhow::Result<ParamsDir> {
     Ok(ParamsDir::open(imported_dir()?)?)
@@ -28,7 +35,7 @@ pub(super) fn for_import() -> anyhow::Result<ParamsDir> {
 /// The imported parameters for a circuit.
 fn params_for(circuit: &CheckedCircuit) -> anyhow::Result<Arc<Params>> {
     supports(circuit)?;
-    let found = imported()?.of(circuit);
+    let found = imported_and_kept()?.of(circuit);
     match found {
         Err(Error::NoParams { .. }) => {
             found.context("import parameters first, with `aureole params import FILE`")
@@ -83,7 +90,8 @@ pub(super) fn params_of_bundle(
 /// The fingerprint that a proof names, if this user has imported that ceremony and so trusts it.
 pub(super) fn trusted_ceremonies(file: &ProofFile) -> Vec<String> {
     let named = file.params.as_ref().and_then(ceremony::trusted);
-    let is_imported = |name: &String| imported().is_ok_and(|dir| dir.get_of(Some(name), 1).is_ok());
+    let is_imported =
+        |name: &String| imported_and_kept().is_ok_and(|dir| dir.get_of(Some(name), 1).is_ok());
     Vec::from_iter(named.filter(is_imported))
 }
 

@@ -1,22 +1,26 @@
 //! `aureole verify`: verifies bundles offline against their own circuits, or on a node.
 
+pub(super) mod batches;
 mod named_keys;
 pub(super) mod offline;
 mod on_node;
 mod report;
+mod user_parameters;
 
 use std::collections::BTreeMap;
+use std::io::{BufRead as _, BufReader, Seek as _, Write as _};
 use std::process::ExitCode;
 
+use anyhow::Context as _;
 use aureole_client::rest::{ProvedInput, Revocation};
 use aureole_verify::{Outcome, Verdict};
 use serde::Serialize;
-use serde_json::json;
 
 use self::named_keys::NamedKeys;
 use crate::arguments::Verify;
 use crate::context::Context;
 use crate::order::InputOrder;
+use crate::output::Output;
 use crate::print;
 
 /// Why a proof under a key that the user has not chosen does not pass.
@@ -26,6 +30,9 @@ const UNKNOWN_KEY: &str = "the key is unknown, and a circuit of the sender's cho
 /// Why a proof of `member` does not pass by itself.
 const UNKNOWN_GROUP: &str = "anybody can prove membership in a group of their own: give the ballot or the group with \
                              --published, or its `root`, `last_index` and `scope` with --expect";
+
+/// Bytes of output that wait in memory for the last verdict. A temporary file takes more: thousands of verdicts in JSON.
+const OUTPUT_BYTES_IN_MEMORY: usize = 32 << 20;
 
 /// The result of verifying a bundle.
 #[derive(Debug, Default, Serialize)]
@@ -80,12 +87,27 @@ impl BundleVerdict {
 /// Verifies; a proof that does not hold is an answer with exit code 1, not an error.
 pub(crate) async fn run(context: &Context, options: &Verify) -> anyhow::Result<ExitCode> {
     let keys = NamedKeys::read(context, options).await?;
-    let results = match options.on_node {
-        true => on_node::judge(context, options, keys.digests().as_deref()).await?,
-        false => offline::judge(context, options, &keys)?,
+    let valid = if options.on_node {
+        let results = on_node::judge(context, options, keys.digests().as_deref()).await?;
+        show(context, options, &keys, results.into_iter())?
+    } else {
+        let results = offline::judge(context, options, &keys)?;
+        show(context, options, &keys, results)?
     };
-    let mut judged = Vec::new();
-    for (result, path) in results.into_iter().zip(&options.bundles) {
+    Ok(match valid {
+        true => ExitCode::SUCCESS,
+        false => ExitCode::FAILURE,
+    })
+}
+
+/// Prints the verdicts, and returns whether all are valid.
+fn show(
+    context: &Context,
+    options: &Verify,
+    keys: &NamedKeys,
+    results: impl Iterator<Item = anyhow::Result<BundleVerdict>>,
+) -> anyhow::Result<bool> {
+    let judged = results.zip(&options.bundles).map(|(result, path)| {
         let mut one = match result {
             // Anybody can send a bad file, so it must not end the run for the others.
             Err(error) if options.bundles.len() > 1 => BundleVerdict {
@@ -97,27 +119,53 @@ pub(crate) async fn run(context: &Context, options: &Verify) -> anyhow::Result<E
         };
         one.file = path.display().to_string();
         keys.complete(&mut one);
-        judged.push(one);
+        anyhow::Ok(one)
+    });
+    if options.bundles.len() > 1 {
+        return show_list(context.output, keys, judged);
     }
-    show(context, &judged, &keys)
+    let one = judged.last().context("give a proof file or a bundle")??;
+    print::result(context.output, &one, in_full)?;
+    Ok(one.valid)
 }
 
-fn show(context: &Context, judged: &[BundleVerdict], keys: &NamedKeys) -> anyhow::Result<ExitCode> {
-    let valid = judged.iter().all(|one| one.valid);
-    if let [one] = judged {
-        print::result(context.output, one, in_full)?;
-    } else {
-        let document = json!({"valid": valid, "verdicts": judged});
-        print::result(context.output, &document, |_| {
-            for one in judged {
-                in_short(one, keys);
-            }
-        })?;
+/// Prints after the last verdict, because the progress bar has the terminal until then, and JSON begins with `valid`.
+fn show_list(
+    output: Output,
+    keys: &NamedKeys,
+    judged: impl Iterator<Item = anyhow::Result<BundleVerdict>>,
+) -> anyhow::Result<bool> {
+    let mut lines = tempfile::spooled_tempfile(OUTPUT_BYTES_IN_MEMORY);
+    let mut valid = true;
+    for one in judged {
+        let one = one?;
+        valid &= one.valid;
+        let line = match output {
+            Output::Text => in_short(&one, keys),
+            Output::Json => serde_json::to_value(&one)?.to_string(),
+        };
+        lines.write_all((line + "\n").as_bytes()).context(
+            "the verdicts need a temporary file: name a folder with free space in TMPDIR",
+        )?;
     }
-    Ok(match valid {
-        true => ExitCode::SUCCESS,
-        false => ExitCode::FAILURE,
-    })
+    lines.rewind()?;
+    let lines = BufReader::new(lines).lines();
+    match output {
+        Output::Text => {
+            for line in lines {
+                print::line(line?);
+            }
+        }
+        Output::Json => {
+            print::json_part(format_args!(r#"{{"valid":{valid},"verdicts":["#));
+            for (index, line) in lines.enumerate() {
+                let comma = if index == 0 { "" } else { "," };
+                print::json_part(format_args!("{comma}{}", line?));
+            }
+            print::json_part("]}\n");
+        }
+    }
+    Ok(valid)
 }
 
 fn in_full(judged: &BundleVerdict) {
@@ -156,11 +204,11 @@ fn in_full(judged: &BundleVerdict) {
     }
 }
 
-fn in_short(judged: &BundleVerdict, keys: &NamedKeys) {
+fn in_short(judged: &BundleVerdict, keys: &NamedKeys) -> String {
     let dir = print::foreign(&judged.file);
     if !judged.valid {
         let reason = print::foreign(judged.reason.as_deref().unwrap_or_default());
-        return print::line(format_args!("{}  {dir}: {reason}", judged.refusal()));
+        return format!("{}  {dir}: {reason}", judged.refusal());
     }
     let ceremony = judged.trusted_ceremony.as_deref();
     let is_one_of_several = keys.digests().is_some_and(|digests| digests.len() > 1);
@@ -176,7 +224,7 @@ fn in_short(judged: &BundleVerdict, keys: &NamedKeys) {
             .map(|(_, text)| text.to_owned()),
     ];
     match Vec::from_iter(remarks.into_iter().flatten()).join("; ") {
-        remarks if remarks.is_empty() => print::line(format_args!("valid  {dir}")),
-        remarks => print::line(format_args!("valid  {dir}: {remarks}")),
+        remarks if remarks.is_empty() => format!("valid  {dir}"),
+        remarks => format!("valid  {dir}: {remarks}"),
     }
 }

@@ -7,17 +7,21 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use aureole_ir::{CheckedCircuit, parse_element};
+use aureole_proof_file::ProofFile;
 use aureole_prover::ParamsDir;
-use aureole_verify::{Cause, Error, Options, Parameters, PastaParams, Recipient, Trust};
+use aureole_verify::{
+    Cause, Error, Options, Parameters, PastaParams, Recipient, Request, Trust, Verdict, verify_many,
+};
 use clap::Args;
+use rayon::prelude::*;
 use serde_json::json;
 
 use super::ballot::Ballot;
-use crate::bundle::Bundle;
+use crate::bundle::{self, Bundle};
 use crate::cache::{or_temporary, params_dir};
-use crate::commands::verify::offline::published;
+use crate::commands::verify::{batches, offline::published};
 use crate::context::Context;
-use crate::{print, progress};
+use crate::print;
 
 const FOREIGN: &str = "its key is not that of Aureole's own plugin `member`";
 
@@ -64,13 +68,9 @@ pub(super) fn run(context: &Context, options: &Tally) -> anyhow::Result<()> {
         files.with_context(|| format!("could not read the folder {}", options.votes.display()))?;
     files.sort();
 
-    let mut votes = Vec::new();
-    let bar = progress::values(context.output, "counting");
-    for (file, done) in files.iter().zip(0..) {
-        progress::set(&bar, (done, files.len() as u64));
-        votes.push(read_vote(file, &recipient, &checks, &parameters));
-    }
-    bar.finish_and_clear();
+    let votes = batches::of(&files, context.output, "counting")
+        .flat_map(|batch| read_votes(batch, &recipient, &checks, &parameters));
+    let mut votes = Vec::from_iter(votes);
     if let Some(ballot) = &ballot {
         reject_spoiled(ballot, &mut votes);
     }
@@ -152,15 +152,37 @@ fn reject_spoiled(ballot: &Ballot, votes: &mut [anyhow::Result<[String; 2]>]) {
     }
 }
 
-/// The nullifier and the message of a vote that is valid in this group and scope.
-fn read_vote(
-    file: &Path,
+/// Verifies a batch of files together, and returns the vote of each.
+fn read_votes(
+    paths: &[PathBuf],
     recipient: &Recipient,
-    checks: &Options,
+    options: &Options,
     parameters: &VoteParameters,
-) -> anyhow::Result<[String; 2]> {
-    let file = Bundle::read(file)?.into_file();
-    let verdict = match aureole_verify::verify_with(&file, recipient, checks, parameters) {
+) -> Vec<anyhow::Result<[String; 2]>> {
+    let files: Vec<_> = paths.par_iter().map(|path| read_file(path)).collect();
+    let requests = files.iter().flatten().map(|file| Request {
+        file,
+        recipient,
+        options,
+    });
+    let mut results = verify_many(&Vec::from_iter(requests), parameters).into_iter();
+    let votes = files.into_iter().map(|file| {
+        file?;
+        vote(results.next().context("it got no verdict")?)
+    });
+    votes.collect()
+}
+
+fn read_file(path: &Path) -> anyhow::Result<ProofFile> {
+    match path.is_file() {
+        true => bundle::file::read_compressed(path),
+        false => Ok(Bundle::read(path)?.into_file()),
+    }
+}
+
+/// The nullifier and the message of a vote that is valid in this group and scope.
+fn vote(result: Result<Verdict, Error>) -> anyhow::Result<[String; 2]> {
+    let verdict = match result {
         Err(Error::Work { .. }) => bail!(FOREIGN),
         verdict => verdict?,
     };

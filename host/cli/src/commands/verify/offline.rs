@@ -1,42 +1,50 @@
-//! Verifies a bundle on this machine with `aureole-verify`, and this user's parameters.
+//! Verifies bundles on this machine with `aureole-verify`.
 
-use std::path::Path;
-use std::sync::Arc;
+use std::borrow::Cow;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail, ensure};
 use aureole_client::rest::Revocation;
-use aureole_ir::CheckedCircuit;
-use aureole_proof_file::Bytes;
-use aureole_prover::{LARGE_KEY_CELLS, ParamsDir, key_cells, verifying_bytes};
+use aureole_proof_file::{Bytes, ProofFile};
 use aureole_receipts::Digest;
 use aureole_verify::{
-    Cause, Options, Outcome, Parameters, PastaParams, Published, ReasonCode, Recipient,
+    Error, Options, Outcome, Published, ReasonCode, Recipient, Request, Verdict, verify_many,
 };
 use aureole_worker_engine::together;
+use rayon::prelude::*;
 
-use super::{BundleVerdict, NamedKeys, UNKNOWN_GROUP, UNKNOWN_KEY};
+use super::user_parameters::{FolderKey, Loaded, UserParameters};
+use super::{BundleVerdict, NamedKeys, UNKNOWN_GROUP, UNKNOWN_KEY, batches};
 use crate::arguments::Verify;
-use crate::bundle::{Bundle, Kzg, VERIFYING_KEY, of_each_input};
-use crate::cache::{or_temporary, params_dir};
+use crate::bundle::{self, Bundle, VERIFYING_KEY, of_each_input};
 #[cfg(feature = "evm")]
 use crate::commands::evm;
 use crate::context::Context;
 use crate::order::InputOrder;
-use crate::{files, own_keys, print, progress};
+use crate::{files, own_keys, print};
 
-/// The parameters in this user's cache.
-struct UserParameters {
-    /// What a folder says about its ceremony's parameters.
-    made_with: Option<Kzg>,
-    has_stored_key: bool,
+/// What the user demands of every bundle, and the parameters that were read so far.
+struct Verifier {
+    recipient: Recipient,
+    demands: Options,
+    loaded: Loaded,
 }
 
-/// Verifies each bundle. Only one is in memory at a time.
+/// A file or a folder that is ready for the verifier.
+struct Opened {
+    file: ProofFile,
+    folder: FolderKey,
+    /// Whether the file's verifying key is the one that its folder has stored.
+    reads_stored: bool,
+    calldata_fault: Option<String>,
+}
+
+/// Verifies the bundles as the caller takes their results. Only one batch of them is in memory at a time.
 pub(super) fn judge(
     context: &Context,
     options: &Verify,
     keys: &NamedKeys,
-) -> anyhow::Result<Vec<anyhow::Result<BundleVerdict>>> {
+) -> anyhow::Result<impl Iterator<Item = anyhow::Result<BundleVerdict>>> {
     let mut demands = Options::default();
     let has_scope = options.expect.iter().any(|it| it.name == "scope");
     let read = |path: &Path| match path.join("ballot.json") {
@@ -56,10 +64,13 @@ pub(super) fn judge(
         NamedKeys::Files(files) => demands.key_files = Some(files.clone()),
         _ => recipient.keys = keys.digests(),
     }
-    let each = options.bundles.iter();
-    Ok(each
-        .map(|path| judge_one(context, &recipient, &demands, Bundle::read(path)?))
-        .collect())
+    let verifier = Verifier {
+        recipient,
+        demands,
+        loaded: Loaded::default(),
+    };
+    let batches = batches::of(&options.bundles, context.output, "verifying");
+    Ok(batches.flat_map(move |batch| verifier.judge(batch)))
 }
 
 /// Reads a published file, or that of a folder.
@@ -78,51 +89,112 @@ pub(crate) fn published(path: &Path) -> anyhow::Result<Published> {
     published.with_context(|| print::foreign(file.display()))
 }
 
-/// Verifies a file or a folder. A key other than the expected one is an error, not a verdict.
-fn judge_one(
-    context: &Context,
-    recipient: &Recipient,
-    demands: &Options,
-    mut bundle: Bundle,
-) -> anyhow::Result<BundleVerdict> {
+// === impl Verifier ===
+
+impl Verifier {
+    fn judge(&self, paths: &[PathBuf]) -> Vec<anyhow::Result<BundleVerdict>> {
+        let recipient = &self.recipient;
+        let demands = &self.demands;
+        let opened = paths.par_iter().map(|path| match path.is_file() {
+            true => open_file(path, demands),
+            false => open_folder(path, recipient, demands),
+        });
+        let opened = opened.collect::<Vec<_>>().into_iter();
+        let opened = Vec::from_iter(opened.map(|one| self.refuse_damaged(one?)));
+
+        let readable = Vec::from_iter(opened.iter().flatten());
+        let alike = readable.chunk_by(|one, next| one.folder == next.folder);
+        let mut results = Vec::from_iter(alike.flat_map(|alike| self.verify(alike))).into_iter();
+        let each = opened.into_iter().map(|one| {
+            let one = one?;
+            explain(one, results.next().context("it got no verdict")?)
+        });
+        each.collect()
+    }
+
+    /// With a key file, the verifier does not unpack a file's circuit. One at a time here, because it may be huge.
+    fn refuse_damaged(&self, opened: Opened) -> anyhow::Result<Opened> {
+        if self.demands.key_files.is_some() && !opened.file.circuit.is_absent() {
+            opened.file.circuit.bytes()?;
+        }
+        Ok(opened)
+    }
+
+    /// Verifies bundles that have the same [`FolderKey`].
+    fn verify(&self, bundles: &[&Opened]) -> Vec<Result<Verdict, Error>> {
+        let files = bundles.iter().map(|bundle| &bundle.file);
+        let trusted = Vec::from_iter(files.clone().map(|file| self.trusted_for(file)));
+        let requests = files
+            .zip(&trusted)
+            .map(|(file, (recipient, options))| Request {
+                file,
+                recipient,
+                options,
+            });
+        let parameters = UserParameters {
+            folder: &bundles[0].folder,
+            loaded: &self.loaded,
+        };
+        verify_many(&Vec::from_iter(requests), &parameters)
+    }
+
+    /// Adds the file's ceremony and key to the user's demands, if this user has chosen them before.
+    fn trusted_for(&self, file: &ProofFile) -> (Recipient, Cow<'_, Options>) {
+        let recipient = Recipient {
+            #[cfg(feature = "evm")]
+            ceremonies: evm::trusted_ceremonies(file),
+            ..self.recipient.clone()
+        };
+        let mut demands = Cow::Borrowed(&self.demands);
+        // Beside key files no other key counts, and they are too large to copy for each bundle.
+        if self.demands.key_files.is_none()
+            && own_keys::has(&file.plugin, &file.key_digest, &file.proof.0)
+        {
+            demands.to_mut().own_key = Some(file.key_digest.clone());
+        }
+        (recipient, demands)
+    }
+}
+
+fn open_file(path: &Path, demands: &Options) -> anyhow::Result<Opened> {
+    let file = bundle::file::read_compressed(path)?;
+    ensure!(
+        demands.key_files.is_some() || !file.circuit.is_absent(),
+        "this small proof file lacks its circuit: give the circuit's key file with --key FILE. The circuit's \
+         author writes it with `aureole verifying-key export`"
+    );
+    Ok(Opened {
+        file,
+        folder: FolderKey::default(),
+        reads_stored: false,
+        calldata_fault: None,
+    })
+}
+
+fn open_folder(path: &Path, recipient: &Recipient, demands: &Options) -> anyhow::Result<Opened> {
+    let mut bundle = Bundle::read(path)?;
     let digest = Digest::of(&bundle.circuit).to_string();
     ensure!(
         digest == bundle.manifest.circuit_digest,
         "circuit.bin has the digest {digest}, bundle.json says {}",
         bundle.manifest.circuit_digest.escape_debug()
     );
-    match &demands.key_files {
-        // A folder's other files are compared by its own circuit, so that must be the key's.
-        Some(keys) if bundle.file.is_none() => {
-            let circuit = Digest::of(together::split(&bundle.circuit).1).to_string();
-            let key = keys
-                .iter()
-                .find(|key| key.key_digest == bundle.manifest.key_digest);
-            ensure!(
-                key.is_none_or(|key| key.circuit_digest == circuit),
-                "the bundle's circuit is not the one of the key file"
-            );
-        }
-        Some(_) => {}
-        None => ensure!(
-            !bundle.is_small(),
-            "this small proof file lacks its circuit: give the circuit's key file with --key FILE. The circuit's \
-             author writes it with `aureole verifying-key export`"
-        ),
+    // A folder's other files are compared by its own circuit, so that must be the key's.
+    let mut key_files = demands.key_files.iter().flatten();
+    if let Some(key) = key_files.find(|key| key.key_digest == bundle.manifest.key_digest) {
+        ensure!(
+            key.circuit_digest == Digest::of(together::split(&bundle.circuit).1).to_string(),
+            "the bundle's circuit is not the one of the key file"
+        );
     }
     let calldata_fault = bundle.calldata_fault()?;
-    let parameters = UserParameters {
+    let folder = FolderKey {
         made_with: bundle.manifest.kzg.clone(),
         has_stored_key: bundle.verifying_key.is_some(),
     };
     // A folder's stored key counts only if the user names its digest.
-    let may_read = recipient.keys.is_some() && parameters.made_with.is_some();
+    let may_read = recipient.keys.is_some() && folder.made_with.is_some();
     let stored = bundle.verifying_key.take().filter(|_| may_read);
-    let unusable = || {
-        format!(
-            "{VERIFYING_KEY} cannot be used; without the file, the key is made from the circuit"
-        )
-    };
     let stored = stored.map(|key| hex::decode(key.trim_ascii()));
     let stored = stored.transpose().with_context(unusable)?;
     let reads_stored = stored.is_some();
@@ -130,24 +202,31 @@ fn judge_one(
     if let Some(stored) = stored {
         file.verifying_key = Some(Bytes(stored));
     }
-    let recipient = Recipient {
-        #[cfg(feature = "evm")]
-        ceremonies: evm::trusted_ceremonies(&file),
-        ..recipient.clone()
-    };
+    Ok(Opened {
+        file,
+        folder,
+        reads_stored,
+        calldata_fault,
+    })
+}
 
-    let mut demands = demands.clone();
-    demands.own_key =
-        Some(file.key_digest.clone()).filter(|key| own_keys::has(&file.plugin, key, &file.proof.0));
+fn unusable() -> String {
+    format!("{VERIFYING_KEY} cannot be used; without the file, the key is made from the circuit")
+}
 
-    let spinner = progress::spinner(context.output, "verifying");
-    let verdict = aureole_verify::verify_with(&file, &recipient, &demands, &parameters);
-    spinner.finish_and_clear();
-    let mut verdict = match verdict {
-        Err(error @ aureole_verify::Error::Key(_)) if reads_stored => {
+/// Puts the verifier's result in the command's words. A key other than the expected one is an error, not a verdict.
+fn explain(opened: Opened, result: Result<Verdict, Error>) -> anyhow::Result<BundleVerdict> {
+    let Opened {
+        file,
+        reads_stored,
+        calldata_fault,
+        ..
+    } = opened;
+    let mut verdict = match result {
+        Err(error @ Error::Key(_)) if reads_stored => {
             return Err(error).with_context(unusable);
         }
-        Err(error @ aureole_verify::Error::Work { needed, .. }) => {
+        Err(error @ Error::Work { needed, .. }) => {
             bail!("{error}: if you expect so large a circuit, give --max-work {needed}")
         }
         verdict => verdict?,
@@ -207,62 +286,4 @@ fn judge_one(
         verdict: Some(verdict),
         ..BundleVerdict::default()
     })
-}
-
-/// Refuses a verifying key that this machine cannot hold.
-fn check_memory(needed: u64) -> anyhow::Result<()> {
-    let there = aureole_worker_engine::memory_bytes();
-    ensure!(
-        needed <= there,
-        "the circuit's verifying key needs about {needed} bytes of memory, this machine has {there}: use --on-node"
-    );
-    Ok(())
-}
-
-// === impl UserParameters ===
-
-impl UserParameters {
-    /// Checks that this machine can make the verifying key, and says if that takes long.
-    fn announce_keygen(&self, circuit: &CheckedCircuit) -> anyhow::Result<()> {
-        let needed = verifying_bytes(circuit.shape());
-        check_memory(needed)?;
-        if key_cells(circuit.shape()) >= LARGE_KEY_CELLS {
-            let faster = match self.has_stored_key {
-                true => "--key with a digest that you trust, or --on-node,",
-                false => "--on-node",
-            };
-            print::remark(format_args!(
-                "the bundle's circuit has 2^{} rows: making its verifying key takes up to {} MiB and may take minutes, or \
-                 hours if its parameters have to be computed first; {faster} is faster",
-                circuit.shape().k,
-                needed >> 20
-            ));
-        }
-        Ok(())
-    }
-}
-
-impl Parameters for UserParameters {
-    fn has_pasta(&self, k: u32) -> bool {
-        params_dir().is_ok_and(|dir| ParamsDir::open(dir).is_ok_and(|it| !it.lacks(k..=k)))
-    }
-
-    fn pasta(&self, circuit: &CheckedCircuit) -> Result<Arc<PastaParams>, Cause> {
-        self.announce_keygen(circuit)?;
-        Ok(ParamsDir::open(or_temporary(params_dir())?)?.get(circuit.shape().k)?)
-    }
-
-    #[cfg(feature = "evm")]
-    fn ceremony(&self, circuit: &CheckedCircuit) -> Result<Arc<aureole_kzg::Params>, Cause> {
-        let lacking = "the proof is for Ethereum, and has neither a verifying key nor the digest of \
-                       its ceremony's parameters: get it from the node again";
-        let made_with = self.made_with.as_ref().ok_or(lacking)?;
-        self.announce_keygen(circuit)?;
-        Ok(evm::params_of_bundle(circuit, made_with)?)
-    }
-
-    #[cfg(feature = "evm")]
-    fn admit_stored_key(&self, circuit: &CheckedCircuit) -> Result<(), Cause> {
-        Ok(check_memory(evm::stored_key_bytes(circuit)?)?)
-    }
 }
