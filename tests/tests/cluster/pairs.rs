@@ -5,7 +5,7 @@
 //! `AUREOLE_PAIR` repeats the pairs whose printed line has these words.
 //!
 //! The tests of a hand-over each show that one sensor reaches the policy. The policy's rules, and all combinations of
-//! faults, are simulated in `consensus/src/leadership/simulation.rs`.
+//! faults, are simulated in `leadership/src/simulation.rs`.
 //!
 //! ```sh
 //! AUREOLE_PAIRS=60 cargo test --workspace --test cluster pairs::seeded -- --nocapture

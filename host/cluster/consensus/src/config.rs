@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use aureole_leadership::{HANG_TIMEOUT, Speeds};
 use aureole_ledger::{Millis, Reading};
 
-use crate::leadership::Speeds;
 use crate::members::MemberTls;
 use crate::timeouts::Timeouts;
 
@@ -96,7 +96,7 @@ impl Config {
             receipts_dir: dir.join("receipts"),
             dir,
             heartbeat: Timeouts::DEFAULT.heartbeat,
-            hang_timeout: crate::limits::HANG_TIMEOUT,
+            hang_timeout: HANG_TIMEOUT,
             disk_hangs: Arc::default(),
             speeds: Speeds::default(),
             snapshot_every: crate::limits::SNAPSHOT_EVERY,

@@ -13,6 +13,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use aureole_leadership::MemberHealth;
 use openraft::ServerState;
 use openraft::error::{Fatal, RaftError};
 use openraft::raft::AppendEntriesRequest;
@@ -29,7 +30,6 @@ pub use self::reads::MayBeStale;
 pub(crate) use self::reads::{Reads, confirm};
 use crate::clock::LedgerClock;
 use crate::identity::Identity;
-use crate::leadership::MemberHealth;
 use crate::log::LogTail;
 use crate::machine::Facts;
 use crate::members::MemberTls;

@@ -6,6 +6,7 @@ mod members;
 use std::sync::Arc;
 
 use aureole_api::internal::v1::raft_server::RaftServer;
+use aureole_leadership::{LeaderParts, MemberHealth};
 use aureole_ledger::{Act, Command, Millis, Outcome, State};
 use aureole_store::TileLog;
 use tokio::runtime::Handle;
@@ -15,7 +16,7 @@ pub use self::members::{Members, MembersWatch};
 use crate::config::Config;
 use crate::events::Event;
 use crate::group::{Group, LeaderWatch, MayBeStale, Reads};
-use crate::leadership::{self, LeaderParts, MemberHealth};
+use crate::leadership;
 use crate::limits::MESSAGE_BYTES_MAX;
 use crate::machine::Facts;
 use crate::members::AuditRecorder;

@@ -2,8 +2,8 @@
 //!
 //! A [`Consensus`] is one member of the group. [`Consensus::propose`] returns when a command is committed, on disk
 //! and applied, and [`Consensus::read`] reads the state. Members call each other's [`Consensus::raft_service`] over
-//! channels from an [`aureole_channels::Dial`]. The crate also changes the group's members, and decides when a leader
-//! hands over. It knows nothing of workers, blobs or verifiers, beyond what [`LeaderParts`] tells it.
+//! channels from an [`aureole_channels::Dial`]. The crate also changes the group's members, and moves the leader when
+//! the crate `aureole-leadership` decides so. It knows nothing of workers, blobs or verifiers.
 
 mod batch;
 mod clock;
@@ -36,10 +36,6 @@ pub use config::{Clock, Config, Founding, Simulation, SystemClock};
 pub use events::Event;
 pub use group::{CoordinatorStopped, Leader, LeaderWatch, MayBeStale};
 pub use handle::{Consensus, DiskUse, LedgerReader, Members, MembersWatch};
-pub use leadership::{
-    CallerKind, HandOverReason, HealthFault, LeaderParts, LeaderVerdict, MemberHealth, Obstacle,
-    SlowPart, Speeds, StorageFault, StorageReport, TimedPart, Trouble, Work,
-};
 pub use log::LogError;
 pub use members::{ClusterStatus, MemberError, MemberStatus, MemberTls, MembersService, Requester};
 pub use network::RaftService;

@@ -90,9 +90,6 @@ pub(crate) const CATCH_UP_PATIENCE: Duration = Duration::from_secs(180);
 /// How many entries a new member may lack when it becomes a voter. The rest follows in one append.
 pub(crate) const CATCH_UP_LAG_MAX: u64 = APPEND_ENTRIES_MAX;
 
-/// The timeout for each step of a transfer of leadership, on fast disks: enough for two immediate elections.
-pub(crate) const TRANSFER_PATIENCE: Duration = Duration::from_secs(5);
-
 /// The timeout for a request that was forwarded to the leader: enough for the slowest operation.
 pub(crate) const FORWARD_PATIENCE: Duration = Duration::from_secs(200);
 
@@ -146,9 +143,6 @@ pub(crate) const LOG_REWRITE_BYTES_MIN: u64 = 4 * 1024 * 1024;
 /// The largest snapshot that a member accepts from another: a million tasks at a quarter KiB, with
 /// a margin. A member reads its own snapshot whatever its size.
 pub(crate) const SNAPSHOT_BYTES_MAX: u64 = 1024 * 1024 * 1024;
-
-/// The default time after which a part that does nothing counts as hanging.
-pub(crate) const HANG_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// How often a snapshot is tried again while the disk is full. Each try encodes the whole state.
 pub(crate) const SNAPSHOT_RETRY: Duration = Duration::from_secs(5);

@@ -34,6 +34,7 @@ use std::path::Path;
 use std::sync::{Arc, Weak, mpsc};
 use std::time::{Duration, Instant};
 
+use aureole_leadership::{Speeds, TimedPart};
 use openraft::storage::{LogFlushed, RaftLogStorage};
 use openraft::{EntryPayload, LogState, OptionalSend, RaftLogReader, StorageIOError};
 use parking_lot::Mutex;
@@ -52,7 +53,6 @@ use self::reader::Reader;
 use self::writer::{Contents, Job, Shared, Writer};
 use crate::batch::Batch;
 use crate::identity::Identity;
-use crate::leadership::{Speeds, TimedPart};
 use crate::limits::FOLDER_PATIENCE;
 use crate::raft::{Entry, LogId, StorageError, Types, Vote};
 use crate::runtime::{prefer, prompt};

@@ -24,6 +24,7 @@ use std::time::Duration;
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::raft_client::RaftClient;
 use aureole_channels::{Channel, Channels, Dial, DialError};
+use aureole_leadership::Report;
 use aureole_ledger::CertificateId;
 use openraft::error::{
     Fatal, NetworkError, PayloadTooLarge, RPCError, RaftError, RemoteError, ReplicationClosed,
@@ -43,7 +44,6 @@ use tonic::{Code, Status};
 use self::message::{HandOver, MessageError, ReadIndex, decode, encode, encode_append};
 pub use self::serve::RaftService;
 use crate::identity::Identity;
-use crate::leadership::Report;
 use crate::limits::{
     APPEND_BYTES_MAX, APPEND_BYTES_MIN, BACKOFF, HELLO_PATIENCE, MESSAGE_BYTES_MAX,
 };

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use aureole_leadership::Trouble;
 use aureole_ledger::{Command, CommandError, Outcome};
 use openraft::error::{ClientWriteError, Fatal};
 use openraft::raft::ClientWriteResult;
@@ -14,7 +15,6 @@ use thiserror::Error;
 use tokio::sync::{Mutex, Notify, mpsc, oneshot};
 
 use crate::group::{Group, confirm};
-use crate::leadership::Trouble;
 use crate::limits::{
     BATCH_MAX, BESIDE_MIN, PROPOSALS_QUEUED_MAX, PROPOSE_PATIENCE, REGROUP_YIELDS,
 };
@@ -163,7 +163,7 @@ async fn write_batches(
         }
         // A transfer of leadership waits for entries in flight, and blocks new ones.
         let writing = Arc::clone(&group.writing).read_owned().await;
-        let work = group.fitness.outcomes.begin(Trouble::Commits, 0);
+        let work = group.fitness.begin_work(Trouble::Commits, 0);
         // Awaited here, so that entries reach the log in the order of their proposals.
         let begun = begin(&group.raft, Batch::of(commands, &encoded)).await;
         let raft = group.raft.clone();

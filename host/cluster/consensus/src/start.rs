@@ -6,6 +6,7 @@ use std::io;
 use std::sync::Arc;
 
 use aureole_channels::Dial;
+use aureole_leadership::MemberHealth;
 use aureole_store::{TileLog, TileLogError, is_disk_full};
 use futures::future::BoxFuture;
 use openraft::SnapshotPolicy;
@@ -21,7 +22,6 @@ use crate::group::{
 };
 use crate::handle::Consensus;
 use crate::identity::Identity;
-use crate::leadership::MemberHealth;
 use crate::limits::{APPEND_ENTRIES_MAX, LOG_KEPT};
 use crate::log::{LogError, LogStore};
 use crate::machine::Machine;

@@ -33,7 +33,7 @@ mod service;
 mod spread;
 mod uploads;
 
-pub use aureole_consensus::StorageFault;
+pub use aureole_leadership::StorageFault;
 pub use client::PeerError;
 pub use collect::{
     CollectError, CollectedReport, Collector, MemberCollected, Roots, RootsError,

@@ -28,10 +28,11 @@ mod workers;
 // The types that a coordinator and its services take and return.
 pub use aureole_channels::{Dial, DialError, NoDialer};
 pub use aureole_consensus::{
-    Clock, ClusterStatus, DiskUse, Event, Founding, LeaderVerdict, LeaderWatch, LogError,
-    MayBeStale, MemberError, MemberStatus, MembersService, ProposeError, RaftService, Requester,
-    Simulation, SlowPart, Speeds, StartError, SystemClock, TimedPart, Trouble, Work,
+    Clock, ClusterStatus, DiskUse, Event, Founding, LeaderWatch, LogError, MayBeStale, MemberError,
+    MemberStatus, MembersService, ProposeError, RaftService, Requester, Simulation, StartError,
+    SystemClock,
 };
+pub use aureole_leadership::{LeaderVerdict, SlowPart, Speeds, TimedPart, Trouble, Work};
 pub use config::Config;
 pub use coordinator::{ClaimError, Coordinator, TaskView};
 pub use hub::WorkerStatus;

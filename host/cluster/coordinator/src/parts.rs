@@ -3,7 +3,7 @@
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
-use aureole_consensus::{HealthFault, LeaderParts, StorageReport};
+use aureole_leadership::{HealthFault, LeaderParts, StorageReport};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};

@@ -151,9 +151,10 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/sandbox/draw", &["ir"]),
     ("host/cluster/store", &["ledger", "receipts", "text"]),
     ("host/cluster/channels", &["api"]),
+    ("host/cluster/leadership", &["store"]),
     (
         "host/cluster/consensus",
-        &["api", "channels", "ledger", "store"],
+        &["api", "channels", "leadership", "ledger", "store"],
     ),
     (
         "host/cluster/coordinator",
@@ -162,6 +163,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "channels",
             "consensus",
             "files",
+            "leadership",
             "ledger",
             "receipts",
             "store",
@@ -219,6 +221,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "channels",
             "consensus",
             "files",
+            "leadership",
             "gateway",
             "ledger",
             "store",

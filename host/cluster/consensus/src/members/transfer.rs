@@ -8,6 +8,7 @@
 //! A failure on the way only causes an election, because members vote only for a candidate that has
 //! all committed entries.
 
+use aureole_leadership::TRANSFER_PATIENCE;
 use futures::future::join_all;
 use openraft::RaftMetrics;
 use tokio::time::timeout;
@@ -15,7 +16,6 @@ use tokio::time::timeout;
 use super::MemberError;
 use super::status::{lag, matched};
 use crate::group::{Group, leader_of};
-use crate::limits::TRANSFER_PATIENCE;
 use crate::network::message::HandOver;
 use crate::raft::Member;
 

@@ -24,7 +24,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use aureole_consensus::{Event, StorageFault};
+use aureole_consensus::Event;
+use aureole_leadership::StorageFault;
 use aureole_ledger::{Digest, Millis, State, TaskId, TaskKind};
 use aureole_store::{Blobs, Bucket};
 use parking_lot::Mutex;

@@ -9,7 +9,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_consensus::MemberHealth;
+use aureole_leadership::MemberHealth;
 use aureole_ledger::{Digest, State, TaskId, TaskKind};
 use aureole_store::{
     InputKey, InputVault, KeyInfo, Sealed, Secret, VaultError, is_disk_full, seal_input, seal_with,

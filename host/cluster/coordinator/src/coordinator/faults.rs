@@ -1,6 +1,6 @@
 //! The faults of a member: what its process reports to it, and shows in health checks.
 
-use aureole_consensus::{
+use aureole_leadership::{
     CallerKind, LeaderParts as _, LeaderVerdict, MemberHealth, SlowPart, Speeds, Trouble, Work,
 };
 

@@ -4,7 +4,7 @@ use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_consensus::{StorageFault, TimedPart};
+use aureole_leadership::{StorageFault, TimedPart};
 use aureole_store::{Bucket, DepotError, RequestCounts};
 use tokio::time::{Instant, sleep};
 

@@ -7,9 +7,9 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use crate::leadership::evidence::{Activity, CallerKind, Tally};
-use crate::leadership::limits::{WORK_BYTES_A_SECOND, WORK_LATE};
-use crate::leadership::reason::Trouble;
+use crate::evidence::{Activity, CallerKind, Tally};
+use crate::limits::{WORK_BYTES_A_SECOND, WORK_LATE};
+use crate::reason::Trouble;
 
 /// The work of this member. Clones share it.
 #[derive(Clone, Debug, Default)]
@@ -80,7 +80,7 @@ impl Outcomes {
     }
 
     /// Ends a round, and returns what happened in it.
-    pub(in crate::leadership) fn take(&self) -> Activity {
+    pub(crate) fn take(&self) -> Activity {
         let mut state = self.0.lock();
         let mut round = std::mem::take(&mut state.round);
         // Work that hangs must count before it ends, which may be a minute later.

@@ -11,10 +11,10 @@ use aureole_store::HostName;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use crate::leadership::limits::{
+use crate::limits::{
     LATEST_WINDOW, REPORT_VALID, ROUND, SLOW_LINK_SECONDS, SLOW_SECONDS, SLOW_STEP, SLOW_WINDOW,
 };
-use crate::leadership::report::{PartTimes, Report, SpeedReport, TimedPart};
+use crate::report::{PartTimes, Report, SpeedReport, TimedPart};
 
 /// A part of a member or a worker that is slow.
 #[derive(Clone, Copy, Debug)]
@@ -43,9 +43,9 @@ struct SpeedState {
 
 /// Another member's report, and when it came.
 #[derive(Clone, Debug)]
-pub(in crate::leadership) struct Heard {
-    pub(in crate::leadership) at: Instant,
-    pub(in crate::leadership) report: Report,
+pub(crate) struct Heard {
+    pub(crate) at: Instant,
+    pub(crate) report: Report,
 }
 
 impl fmt::Display for SlowPart {
@@ -163,13 +163,13 @@ impl Speeds {
     }
 
     /// Keeps another member's report.
-    pub(in crate::leadership) fn hear(&self, member: u64, report: Report) {
+    pub fn hear(&self, member: u64, report: Report) {
         let at = Instant::now();
         self.0.lock().others.insert(member, Heard { at, report });
     }
 
     /// Returns the other members' recent reports.
-    pub(in crate::leadership) fn others(&self) -> BTreeMap<u64, Heard> {
+    pub(crate) fn others(&self) -> BTreeMap<u64, Heard> {
         let others = &mut self.0.lock().others;
         others.retain(|_, heard| heard.at.elapsed() < REPORT_VALID);
         others.clone()
@@ -205,7 +205,7 @@ impl SpeedReport {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::leadership::successor::delay;
+    use crate::successor::delay;
 
     /// Gives a disk a time in milliseconds for each second of a minute.
     async fn report(millis: impl Fn(u64) -> u64) -> Report {

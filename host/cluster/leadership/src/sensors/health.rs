@@ -8,10 +8,10 @@ use parking_lot::Mutex;
 
 use super::outcomes::{Outcomes, Work};
 use super::speed::Speeds;
-use crate::leadership::evidence::CallerKind;
-use crate::leadership::limits::REFUSAL_ROUNDS;
-use crate::leadership::reason::{HealthFault, LeaderVerdict, StorageFault, Trouble};
-use crate::leadership::report::Report;
+use crate::evidence::CallerKind;
+use crate::limits::REFUSAL_ROUNDS;
+use crate::reason::{HealthFault, LeaderVerdict, StorageFault, Trouble};
+use crate::report::Report;
 
 /// The parts of a process that a leader needs beside Raft. Raft's thread calls these methods, so they must not block.
 pub trait LeaderParts: Debug + Send + Sync {
@@ -61,7 +61,8 @@ struct Published {
 // === impl MemberHealth ===
 
 impl MemberHealth {
-    pub(crate) fn new(disk_hangs: Arc<AtomicBool>, speeds: Speeds) -> Self {
+    /// Makes the sensors. The process sets `disk_hangs`, and may add its own times to `speeds`.
+    pub fn new(disk_hangs: Arc<AtomicBool>, speeds: Speeds) -> Self {
         Self {
             disk_hangs,
             speeds,
@@ -69,19 +70,20 @@ impl MemberHealth {
         }
     }
 
-    /// Only the first call counts.
-    pub(crate) fn attach(&self, parts: Arc<dyn LeaderParts>) {
+    /// Adds the state of the process's other parts. Only the first call counts.
+    pub fn attach(&self, parts: Arc<dyn LeaderParts>) {
         let _ = self.parts.set(parts);
     }
 
-    pub(crate) fn storage(&self) -> StorageReport {
+    /// Returns the state of this member's storage.
+    pub fn storage(&self) -> StorageReport {
         self.parts
             .get()
             .map(|parts| parts.storage())
             .unwrap_or_default()
     }
 
-    pub(in crate::leadership) fn test_verifier(&self) {
+    pub(crate) fn test_verifier(&self) {
         if let Some(parts) = self.parts.get() {
             Arc::clone(parts).test_verifier();
         }
@@ -105,7 +107,7 @@ impl MemberHealth {
     }
 
     /// Returns what this member tells the others.
-    pub(crate) fn report(&self) -> Report {
+    pub fn report(&self) -> Report {
         let mut report = self.published.lock().report.clone();
         report.speed = self.speeds.report();
         report.standing.hears = self.speeds.others().len();
@@ -122,11 +124,11 @@ impl MemberHealth {
         self.published.lock().verdict
     }
 
-    pub(in crate::leadership) fn publish(&self, report: Report, verdict: Option<LeaderVerdict>) {
+    pub(crate) fn publish(&self, report: Report, verdict: Option<LeaderVerdict>) {
         *self.published.lock() = Published { report, verdict };
     }
 
-    pub(in crate::leadership) fn end_round(&self, is_blocked: bool) {
+    pub(crate) fn end_round(&self, is_blocked: bool) {
         self.is_blocked.store(is_blocked, Ordering::Relaxed);
         // Only this call lowers the count, so it cannot fall below zero.
         if self.refusal_rounds.load(Ordering::Relaxed) > 0 {

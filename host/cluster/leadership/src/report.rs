@@ -17,12 +17,15 @@ pub(super) type PartTimes = BTreeMap<TimedPart, Duration>;
 
 /// All of a member's headers. Those that its release does not send are empty.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Report {
+pub struct Report {
     /// Whether it could not work as the leader.
-    pub(crate) is_unfit: bool,
-    pub(crate) speed: SpeedReport,
-    pub(crate) standing: Standing,
-    pub(crate) condition: Condition,
+    pub is_unfit: bool,
+    /// Its times in the last half minute.
+    pub speed: SpeedReport,
+    /// What it knows of hand-overs.
+    pub standing: Standing,
+    /// Its state in the last few seconds.
+    pub condition: Condition,
 }
 
 /// A part that a member waits for. Members exchange these by their position, so a new one goes last.
@@ -40,7 +43,7 @@ pub enum TimedPart {
 
 /// A member's times in the last half minute.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SpeedReport {
+pub struct SpeedReport {
     /// The parts that have been slow several times.
     pub(super) slow: PartTimes,
     /// The median time of each part that was measured.
@@ -49,7 +52,7 @@ pub(crate) struct SpeedReport {
 
 /// What a member knows of hand-overs for bad work, and how well it is connected.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Standing {
+pub struct Standing {
     /// How long ago a caller said that it cannot reach the leader.
     pub(super) complaint: Option<Duration>,
     /// The last such hand-overs, and how long ago they were.
@@ -64,7 +67,7 @@ pub(crate) struct Standing {
 
 /// A member's state in the last few seconds. Releases up to 0.1.4 do not send it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Condition {
+pub struct Condition {
     pub(super) fault: Option<HealthFault>,
     /// Whether its disk is near its reserve.
     pub(super) is_nearly_full: bool,
@@ -130,18 +133,15 @@ mod tests {
     use serde::de::DeserializeOwned;
 
     use super::*;
-    use crate::leadership::StorageFault;
-    use crate::network::message::{decode, encode};
+    use crate::StorageFault;
 
     /// Two seconds and five nanoseconds.
     const TIME: Duration = Duration::new(2, 5);
 
     #[track_caller]
     fn has_bytes<T: Serialize + DeserializeOwned + Debug + PartialEq>(value: &T, body: &[u8]) {
-        // The first byte is the version of all messages between members.
-        let bytes = [&[1], body].concat();
-        assert_eq!(encode(value).unwrap(), bytes);
-        assert_eq!(&decode::<T>(&bytes).unwrap(), value);
+        assert_eq!(postcard::to_stdvec(value).unwrap(), body);
+        assert_eq!(&postcard::from_bytes::<T>(body).unwrap(), value);
     }
 
     fn trial<Reason>(reason: Reason) -> (Trial<Reason>, Duration) {

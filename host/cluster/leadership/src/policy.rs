@@ -15,8 +15,7 @@ use super::limits::{
     FASTER_ROUNDS, ONGOING_ROUNDS, RETRY_DOUBLINGS, RETRY_ROUNDS, ROUND, SHARED_FAULT_ROUNDS,
     SHARED_VERIFIER_ROUNDS,
 };
-use super::reason::StorageFault;
-use super::reason::{HandOverReason, HealthFault, LeaderVerdict, Obstacle};
+use super::reason::{HandOverReason, HealthFault, LeaderVerdict, Obstacle, StorageFault};
 use super::report::{Report, TimedPart, Trial};
 use super::successor::{Advantages, Peer};
 use super::trials::Trials;
@@ -35,9 +34,10 @@ pub(super) struct Observation<'a> {
 
 /// A member's part in the group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Role {
+pub enum Role {
     /// It follows, stands for election, or is the only voter.
     Follower,
+    /// It leads other voters.
     Leader,
     /// It is still carrying out its last decision.
     HandingOver,
@@ -45,9 +45,16 @@ pub(super) enum Role {
 
 /// What a member does after a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Decision {
+pub enum Decision {
+    /// It keeps its role.
     Stay,
-    HandOver { to: u64, reason: HandOverReason },
+    /// It makes another member the leader.
+    HandOver {
+        /// The successor.
+        to: u64,
+        /// What is wrong with this leader.
+        reason: HandOverReason,
+    },
 }
 
 /// One member's policy.

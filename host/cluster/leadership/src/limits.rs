@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 /// The length of a round. The comments below call a round a second.
-pub(super) const ROUND: Duration = Duration::from_secs(1);
+pub const ROUND: Duration = Duration::from_secs(1);
 
 /// A sync or a round trip is slow from this time on. A machine that is only busy stays below it.
 pub(super) const SLOW_STEP: Duration = Duration::from_millis(200);
@@ -101,3 +101,9 @@ pub(super) const TRIAL_MEMORY: u32 = 1200;
 
 /// Under load, every follower lacks a few of the newest blobs. Successors are compared in steps of so many.
 pub(super) const LACKING_STEP: u64 = 16;
+
+/// The default time after which a part that does nothing counts as hanging.
+pub const HANG_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The timeout for each step of a transfer of leadership, on fast disks: enough for two immediate elections.
+pub const TRANSFER_PATIENCE: Duration = Duration::from_secs(5);

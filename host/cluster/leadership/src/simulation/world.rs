@@ -5,14 +5,12 @@
 
 use std::time::Duration;
 
-use crate::leadership::StorageFault;
-use crate::leadership::evidence::{Activity, Calls, Tally};
-use crate::leadership::limits::{ROUND, SLOW_WINDOW, WORK_LATE};
-use crate::leadership::policy::{Decision, Observation, Policy, Role};
-use crate::leadership::reason::{HandOverReason, HealthFault, LeaderVerdict};
-use crate::leadership::report::{Report, TimedPart};
-use crate::leadership::successor::Peer;
-use crate::limits::{HANG_TIMEOUT, TRANSFER_PATIENCE};
+use crate::evidence::{Activity, Calls, Tally};
+use crate::limits::{HANG_TIMEOUT, ROUND, SLOW_WINDOW, TRANSFER_PATIENCE, WORK_LATE};
+use crate::policy::{Decision, Observation, Policy, Role};
+use crate::reason::{HandOverReason, HealthFault, LeaderVerdict, StorageFault};
+use crate::report::{Report, TimedPart};
+use crate::successor::Peer;
 
 pub(super) const MEMBERS: usize = 3;
 
