@@ -7,7 +7,7 @@ use aureole_sdk::bn254::{self, Fr, PoseidonConfig};
 use aureole_sdk::{CircuitField, Fp};
 use halo2_gadgets::poseidon::{
     Hash,
-    primitives::{self, ConstantLength, P128Pow5T3},
+    primitives::{ConstantLength, P128Pow5T3},
 };
 use halo2_proofs::{
     circuit::Layouter,
@@ -45,8 +45,7 @@ impl Poseidon for Fp {
     type Chip = Pow5Config<Self, 3, 2>;
 
     fn poseidon<const N: usize>(message: [Self; N]) -> Self {
-        const { assert!(N > 0, "Poseidon needs at least one element") };
-        primitives::Hash::<_, P128Pow5T3, ConstantLength<N>, 3, 2>::init().hash(message)
+        aureole_poseidon::hash(message)
     }
 
     fn chip(meta: &mut ConstraintSystem<Self>, columns: [Column<Advice>; 4]) -> Self::Chip {

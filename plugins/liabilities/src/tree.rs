@@ -15,7 +15,6 @@ use std::fmt;
 
 use aureole_sdk::{Fp, ir::FieldElement};
 use ff::{Field as _, PrimeField as _};
-use halo2_gadgets::poseidon::primitives::{self as poseidon, ConstantLength, P128Pow5T3};
 
 use crate::limits::{ACCOUNT_BYTES_MAX, DEPTH_MAX, SUM_BITS};
 
@@ -32,7 +31,7 @@ pub(crate) fn leaf_tag() -> Fp {
 /// Poseidon of two elements.
 #[must_use]
 pub fn hash(pair: [Fp; 2]) -> Fp {
-    poseidon::Hash::<_, P128Pow5T3, ConstantLength<2>, 3, 2>::init().hash(pair)
+    aureole_poseidon::hash(pair)
 }
 
 /// An element as `0x` and 64 hex digits.

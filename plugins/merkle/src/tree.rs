@@ -14,10 +14,8 @@
 //! - Leaves fill the tree from the left; a leaf's index is its position; bit `i` of the index
 //!   says on which side the path's node is at height `i` (1: right).
 
+use aureole_poseidon::hash;
 use ff::{Field, PrimeField};
-use halo2_gadgets::poseidon::primitives::{
-    self as poseidon, ConstantLength, Mds, P128Pow5T3, Spec,
-};
 use pasta_curves::Fp;
 
 use crate::limits::{DEPTH_MAX, LEAVES_MAX};
@@ -74,32 +72,6 @@ pub enum TreeError {
     },
 }
 
-/// [`P128Pow5T3`], whose own fifth power walks through all 64 bits of the exponent.
-#[derive(Debug)]
-struct Unrolled;
-
-impl Spec<Fp, WIDTH, RATE> for Unrolled {
-    fn full_rounds() -> usize {
-        <P128Pow5T3 as Spec<Fp, WIDTH, RATE>>::full_rounds()
-    }
-
-    fn partial_rounds() -> usize {
-        <P128Pow5T3 as Spec<Fp, WIDTH, RATE>>::partial_rounds()
-    }
-
-    fn sbox(value: Fp) -> Fp {
-        Field::square(&Field::square(&value)) * value
-    }
-
-    fn secure_mds() -> usize {
-        0
-    }
-
-    fn constants() -> (Vec<[Fp; WIDTH]>, Mds<Fp, WIDTH>, Mds<Fp, WIDTH>) {
-        P128Pow5T3::constants()
-    }
-}
-
 /// The two halves of a leaf as field elements: what the public input `leaf` holds.
 #[must_use]
 pub fn leaf_halves(leaf: &[u8; 32]) -> [Fp; 2] {
@@ -116,18 +88,13 @@ pub fn leaf_halves(leaf: &[u8; 32]) -> [Fp; 2] {
 #[must_use]
 pub fn leaf_node(leaf: &[u8; 32]) -> Fp {
     let [first, last] = leaf_halves(leaf);
-    poseidon::Hash::<_, Unrolled, ConstantLength<LEAF_ELEMENTS>, WIDTH, RATE>::init().hash([
-        Fp::from_u128(LEAF_TAG),
-        first,
-        last,
-    ])
+    hash::<LEAF_ELEMENTS>([Fp::from_u128(LEAF_TAG), first, last])
 }
 
 /// The node over two others.
 #[must_use]
 pub fn inner_node(left: Fp, right: Fp) -> Fp {
-    poseidon::Hash::<_, Unrolled, ConstantLength<INNER_ELEMENTS>, WIDTH, RATE>::init()
-        .hash([left, right])
+    hash::<INNER_ELEMENTS>([left, right])
 }
 
 /// The node of a position without a leaf.

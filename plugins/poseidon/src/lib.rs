@@ -2,7 +2,10 @@
 //!
 //! The stock chip computes each x^5 as a power with an exponent of 256 bits, in 512 multiplications. This one keeps
 //! its gates and its sponge, and fills the rows of a permutation with three multiplications for each x^5.
+//!
+//! [`hash`] computes the same hash outside a circuit.
 
+mod native;
 #[cfg(test)]
 mod tests;
 
@@ -17,6 +20,8 @@ use halo2_proofs::{
     circuit::{AssignedCell, Chip, Layouter, Region, Value},
     plonk::{Advice, Column, ConstraintSystem, Error, Fixed, Selector},
 };
+
+pub use self::native::hash;
 
 /// The columns and constants of a [`Pow5Chip`].
 #[derive(Clone, Debug)]

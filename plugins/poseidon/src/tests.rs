@@ -1,8 +1,8 @@
-//! Compares the chip with that of `halo2_gadgets`.
+//! Compares the chip and the hash with those of `halo2_gadgets`.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 use aureole_sdk::{Fp, K, record};
-use halo2_gadgets::poseidon::primitives::{ConstantLength, P128Pow5T3};
+use halo2_gadgets::poseidon::primitives::{self, ConstantLength, P128Pow5T3};
 use halo2_proofs::{circuit::SimpleFloorPlanner, plonk::Circuit};
 
 use super::*;
@@ -61,4 +61,23 @@ macro_rules! recorded {
 #[test]
 fn the_circuit_its_witness_and_its_names_are_those_of_the_stock_chip() {
     assert!(recorded!(crate) == recorded!(stock));
+}
+
+#[test]
+fn the_hash_of_a_message_of_any_length_is_the_stock_one() {
+    fn compare<const N: usize>() {
+        let mut messages = vec![[Fp::ZERO; N], [-Fp::ONE; N]];
+        for seed in 0..20 {
+            messages.push(array::from_fn(|at| hash([seed, at as u64].map(Fp::from))));
+        }
+        for message in messages {
+            let stock = primitives::Hash::<_, P128Pow5T3, ConstantLength<N>, 3, 2>::init();
+            assert_eq!(hash(message), stock.hash(message));
+        }
+    }
+    compare::<1>();
+    compare::<2>();
+    compare::<3>();
+    compare::<4>();
+    compare::<7>();
 }

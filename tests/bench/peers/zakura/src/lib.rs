@@ -9,7 +9,7 @@
     reason = "the product uses more of its code"
 )]
 
-// The plugin's circuit finds Zakura's own Poseidon chip under the name of ours.
+// The plugin's circuit and tree find Zakura's own Poseidon under the name of ours.
 extern crate self as aureole_poseidon;
 
 pub mod author;
@@ -140,4 +140,10 @@ impl Zakura {
         })?;
         Ok(transcript.finalize())
     }
+}
+
+/// The fork's own hash, which the plugin's tree calls in place of ours.
+fn hash<const N: usize>(message: [pasta_curves::Fp; N]) -> pasta_curves::Fp {
+    use halo2_gadgets::poseidon::primitives::{ConstantLength, Hash, P128Pow5T3};
+    Hash::<_, P128Pow5T3, ConstantLength<N>, 3, 2>::init().hash(message)
 }
