@@ -3,7 +3,7 @@
 use std::fmt;
 
 use aureole_gadgets::Poseidon;
-use aureole_sdk::{CircuitField, ELEMENT_PATTERN, lean_imt::Tree};
+use aureole_sdk::{CircuitField, ELEMENT_PATTERN, ir::FieldElement, lean_imt::Tree};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -48,8 +48,7 @@ pub fn nullifier<F: Poseidon>(scope: F, secret: F) -> F {
 /// An element as `0x` and 64 hex digits.
 #[must_use]
 pub fn to_hex<F: CircuitField>(element: F) -> String {
-    let bytes = element.to_repr().into_iter().rev();
-    bytes.fold("0x".to_owned(), |text, byte| text + &format!("{byte:02x}"))
+    FieldElement(element.to_repr()).to_hex()
 }
 
 // === impl Group ===

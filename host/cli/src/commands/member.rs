@@ -5,6 +5,7 @@
 mod ballot;
 mod list;
 mod tally;
+mod tree;
 
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;
@@ -12,13 +13,15 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use aureole_member::{Group, Input, MemberPath, Poseidon, commitment, to_hex};
+use aureole_member::{Input, MemberPath, Poseidon, commitment, to_hex};
 use aureole_sdk::{Fp, bn254::Fr, field_element};
 use clap::{Args, Subcommand};
+use rayon::prelude::*;
 use serde_json::json;
 use zeroize::Zeroizing;
 
 use self::ballot::Ballot;
+use self::tree::Tree;
 use super::local;
 use crate::bundle::{Chain, Destination};
 use crate::context::Context;
@@ -178,8 +181,8 @@ pub(super) async fn run(context: &Context, verb: Member) -> anyhow::Result<()> {
         }
         Member::Tally(options) => tally::run(context, &options),
         Member::Input(choice) => {
-            print::line(serde_json::to_string(&choice.read()?.0)?);
-            Ok(())
+            // The input is JSON in either format.
+            print::result(Output::Json, &choice.read()?.0, |_| {})
         }
     }
 }
@@ -254,10 +257,8 @@ fn group<F: Poseidon>(
     let shown = list.display();
     let commitments = list::read::<F>(&files::text(list)?)
         .with_context(|| format!("{shown} is not a list of commitments"))?;
-    let group = Group::new(commitments.clone())
-        .with_context(|| format!("{shown} is empty: write one commitment on each line"))?;
-    let leaves = || Vec::from_iter(commitments.iter().copied().map(to_hex));
-    let ballot = question.map(|it| Ballot::new(it, options, &leaves()));
+    let tree = Tree::new(commitments);
+    let ballot = question.map(|question| Ballot::new(question, options, tree.clone()));
     let ballot = ballot.transpose()?;
     // Paths of an older group must not stay beside the new ones.
     fs::create_dir(out)
@@ -266,12 +267,15 @@ fn group<F: Poseidon>(
         let file = out.join(format!("{name}.json"));
         fs::write(&file, json + "\n").with_context(|| format!("could not write {}", file.display()))
     };
-    for (commitment, path) in commitments.into_iter().zip(group.paths()) {
-        if commitment != F::ZERO {
-            write(&to_hex(commitment), serde_json::to_string(&path)?)?;
-        }
-    }
-    let (root, last_index) = (to_hex(group.root()), group.last_index());
+    let removed = to_hex(F::ZERO);
+    let members = tree.commitments().par_iter().enumerate();
+    members
+        .filter(|(_, commitment)| **commitment != removed)
+        .try_for_each(|(index, commitment)| {
+            write(commitment, serde_json::to_string(&tree.path(index))?)
+        })?;
+    let root = tree.root();
+    let last_index = tree.last_index();
     let mut result = json!({"root": root, "last_index": last_index});
     write("published", format!("{result:#}"))?;
     if let Some(ballot) = &ballot {

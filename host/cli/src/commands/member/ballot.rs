@@ -7,11 +7,12 @@ use std::collections::HashSet;
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
-use aureole_member::{MemberPath, Poseidon as _, to_hex};
+use aureole_member::MemberPath;
 use aureole_sdk::{Fp, field_element};
 use aureole_verify::BallotTerms;
 use serde::{Deserialize, Serialize};
 
+use super::tree::Tree;
 use crate::files;
 
 const FORMAT: &str = BallotTerms::FORMAT;
@@ -36,27 +37,23 @@ pub(super) struct Ballot {
     nonce: String,
     pub(super) root: String,
     pub(super) last_index: u32,
-    /// The nodes of each height, from the commitments to the root. With them, the page finds a path without hashing.
-    tree: Vec<Vec<String>>,
+    /// With all nodes, the page finds a path without hashing.
+    tree: Tree,
 }
 
 impl Ballot {
-    pub(super) fn new(
-        question: &str,
-        options: &[String],
-        commitments: &[String],
-    ) -> anyhow::Result<Self> {
+    pub(super) fn new(question: &str, options: &[String], tree: Tree) -> anyhow::Result<Self> {
+        check_size(&tree)?;
         let mut nonce = [0_u8; 16];
         getrandom::fill(&mut nonce).context("the system returned no random bytes")?;
         let tidy = |text: &str| Vec::from_iter(text.split_whitespace()).join(" ");
-        let tree = tree(commitments)?;
         let ballot = Self {
             format: FORMAT.to_owned(),
             question: tidy(question),
             options: options.iter().map(|it| tidy(it)).collect(),
             nonce: hex::encode(nonce),
-            root: tree[tree.len() - 1].concat(),
-            last_index: u32::try_from(commitments.len() - 1)?,
+            root: tree.root(),
+            last_index: tree.last_index(),
             tree,
         };
         ballot.check_texts()?;
@@ -79,11 +76,14 @@ impl Ballot {
             .filter(|it| it.format == FORMAT && hex::decode(&it.nonce).is_ok())
             .with_context(|| format!("it does not have the format {FORMAT}"))?;
         ballot.check_texts()?;
-        let commitments = ballot.tree.first().context("it has no members")?;
+        check_size(&ballot.tree)?;
+        let commitments = ballot.tree.commitments().iter();
+        let commitments = commitments.map(|text| field_element::<Fp>("a commitment", text));
+        let tree = Tree::new(commitments.collect::<Result<_, _>>()?);
         ensure!(
-            tree(commitments)? == ballot.tree
-                && ballot.tree[ballot.tree.len() - 1].concat() == ballot.root
-                && commitments.len() - 1 == ballot.last_index as usize,
+            tree == ballot.tree
+                && tree.root() == ballot.root
+                && tree.last_index() == ballot.last_index,
             "its tree does not match its list of members"
         );
         Ok(ballot)
@@ -152,18 +152,15 @@ impl Ballot {
     }
 
     pub(super) fn path(&self, commitment: &str) -> anyhow::Result<MemberPath> {
-        let index = self.tree[0].iter().position(|it| it == commitment);
+        let index = self
+            .tree
+            .commitments()
+            .iter()
+            .position(|it| it == commitment);
         let index = index.context(
             "the ballot does not list this secret: ask the organiser whether your commitment arrived",
         )?;
-        let heights = self.tree.iter().enumerate();
-        let siblings = heights.filter_map(|(height, nodes)| nodes.get((index >> height) ^ 1));
-        Ok(MemberPath {
-            root: self.root.clone(),
-            last_index: self.last_index,
-            index: u32::try_from(index)?,
-            siblings: siblings.cloned().collect(),
-        })
+        Ok(self.tree.path(index))
     }
 }
 
@@ -174,21 +171,10 @@ fn comparable(option: &str) -> String {
         .to_lowercase()
 }
 
-/// All heights of the LeanIMT, in which a node without a sibling moves up unchanged.
-fn tree(commitments: &[String]) -> anyhow::Result<Vec<Vec<String>>> {
+fn check_size(tree: &Tree) -> anyhow::Result<()> {
     ensure!(
-        (1..=MEMBERS_MAX).contains(&commitments.len()),
+        (1..=MEMBERS_MAX).contains(&tree.commitments().len()),
         "a ballot has 1 to {MEMBERS_MAX} members: a larger group votes with --group and --scope"
     );
-    let leaves = commitments
-        .iter()
-        .map(|it| field_element::<Fp>("a commitment", it));
-    let leaves: Vec<Fp> = leaves.collect::<Result<_, _>>()?;
-    let parent = |pair: &[Fp]| <[Fp; 2]>::try_from(pair).map_or(pair[0], Fp::poseidon);
-    let heights = std::iter::successors(Some(leaves), |nodes| {
-        (nodes.len() > 1).then(|| nodes.chunks(2).map(parent).collect())
-    });
-    Ok(heights
-        .map(|nodes| nodes.into_iter().map(to_hex).collect())
-        .collect())
+    Ok(())
 }
