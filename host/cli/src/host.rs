@@ -273,13 +273,15 @@ impl Host {
         mut on_stage: impl FnMut(Stage) + Send,
     ) -> Answer<Result<Verified, BadInput>> {
         let params = made.params.to_string().into_bytes();
+        let verifier = self.bench.verifier.clone();
+        let circuit = made.digest;
+        let verifying_key = async move { verifier.verifying_key(&circuit).await };
         if key_cells(made.circuit.shape()) >= LARGE_KEY_CELLS {
             // Making it takes as much memory as a proof, so it must not come on top of the proving key.
-            self.bench
-                .verifier
-                .verifying_key(&made.digest)
-                .await
-                .map_err(refused)?;
+            verifying_key.await.map_err(refused)?;
+        } else {
+            // It takes longer than the proof, so it is made meanwhile. The verification reports a failure.
+            tokio::spawn(verifying_key);
         }
         for stock in [false, true] {
             let pipeline = Pipeline {

@@ -42,7 +42,7 @@ pub(crate) struct Workbench {
 impl Workbench {
     pub(crate) fn open(purpose: Purpose) -> anyhow::Result<Self> {
         let folder = tempfile::tempdir().context("could not create a temporary folder")?;
-        let depot = Depot::open(&folder.path().join("depot"))?;
+        let depot = Depot::open_temporary(&folder.path().join("depot"))?;
         let command = ChildCommand::current().context("could not find the path of this program")?;
         let provers = || {
             let mut config =
@@ -61,6 +61,8 @@ impl Workbench {
                     config.verify_timeout = PATIENCE;
                     // The one circuit's key is made once, whatever its size.
                     config.key_cache_bytes = u64::MAX;
+                    // No next proof comes, and its tables would take longer than this one.
+                    config.prepares_next = false;
                 }
             }
             anyhow::Ok(Provers::new(config, depot.clone().into()))

@@ -117,6 +117,7 @@ fn serve(kind: Kind) -> Result<(), String> {
                 key_files,
                 shared_key_bytes,
                 verifies_only,
+                prepares_next,
                 limits,
                 setup,
             },
@@ -129,6 +130,7 @@ fn serve(kind: Kind) -> Result<(), String> {
                 table_bytes: options.table_bytes,
                 shared_key_bytes,
                 verifies_only,
+                prepares_next,
             };
             Box::new(prover::Prover::new(
                 backends.with_key_files(key_files),

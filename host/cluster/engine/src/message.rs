@@ -288,6 +288,8 @@ pub(crate) enum Role {
         shared_key_bytes: u64,
         /// See [`ProversConfig::for_verifying`](crate::ProversConfig::for_verifying).
         verifies_only: bool,
+        /// See [`ProversConfig::prepares_next`](crate::ProversConfig::prepares_next).
+        prepares_next: bool,
         limits: CircuitLimits,
         setup: Setup,
     },

@@ -100,6 +100,7 @@ impl Provers {
                 options: config.options(),
                 key_files: config.key_files(),
                 shared_key_bytes: config.shared_key_bytes,
+                prepares_next: config.prepares_next,
                 verifies_only: config.verifies_only,
                 limits: config.limits,
                 setup: config.setup,

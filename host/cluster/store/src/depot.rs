@@ -55,6 +55,7 @@ struct Inner {
     blobs: PathBuf,
     temp: PathBuf,
     room: SpaceGuard,
+    folders: Folders,
     /// Blobs that were found to have their digest a moment ago.
     checked: Mutex<VerifiedBlobs>,
     /// Held while a name is given, made young or taken away: what is collected must still be old
@@ -63,6 +64,13 @@ struct Inner {
     /// Keeps other processes out for as long as any handle lives: they would sweep our
     /// temporary files.
     _lock: File,
+}
+
+/// When the folders that blobs stand in are made.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Folders {
+    AtStart,
+    AsNeeded,
 }
 
 // === impl Depot ===
@@ -84,11 +92,26 @@ impl Depot {
     /// # Errors
     /// As [`Depot::open`].
     pub fn open_with(dir: &Path, config: DepotConfig) -> Result<Self, DepotError> {
+        Self::open_in(dir, config, Folders::AtStart)
+    }
+
+    /// Opens a depot for the few blobs of one command, which need not survive a crash. It makes only the folders
+    /// that they need, because making and removing all 256 can take longer than a proof.
+    ///
+    /// # Errors
+    /// As [`Depot::open`].
+    pub fn open_temporary(dir: &Path) -> Result<Self, DepotError> {
+        Self::open_in(dir, DepotConfig::default(), Folders::AsNeeded)
+    }
+
+    fn open_in(dir: &Path, config: DepotConfig, folders: Folders) -> Result<Self, DepotError> {
         let (blobs, temp) = (dir.join("blobs"), dir.join("tmp"));
         for folder in [dir, &blobs, &temp] {
             durable::create_folder(folder).map_err(failed("create", folder))?;
         }
-        make_fan_out(&blobs).map_err(failed("create folders in", &blobs))?;
+        if folders == Folders::AtStart {
+            make_fan_out(&blobs).map_err(failed("create folders in", &blobs))?;
+        }
         let lock_path = dir.join("lock");
         let lock = File::create(&lock_path).map_err(failed("create", &lock_path))?;
         match lock.try_lock() {
@@ -113,6 +136,7 @@ impl Depot {
                 blobs,
                 temp,
                 room: SpaceGuard::new(dir, config),
+                folders,
                 checked: Mutex::default(),
                 names: Mutex::new(()),
                 _lock: lock,
@@ -243,7 +267,13 @@ impl Inner {
 
     /// The blob is on disk under its name when this returns.
     fn rename(&self, temp: TempFile, digest: &Digest) -> Result<(), DepotError> {
-        let (path, names) = (self.path(digest), self.names.lock());
+        let path = self.path(digest);
+        if self.folders == Folders::AsNeeded
+            && let Some(folder) = path.parent()
+        {
+            fs::create_dir_all(folder).map_err(failed("create", folder))?;
+        }
+        let names = self.names.lock();
         temp.rename(&path).map_err(failed("write", &path))?;
         // Other writers must not wait for this sync.
         drop(names);

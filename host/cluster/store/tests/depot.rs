@@ -262,3 +262,14 @@ async fn only_the_owner_can_read_a_blob() {
     assert_eq!(mode(file_of(&dir, &digest)), 0o600);
     assert_eq!(mode(dir.path().join("blobs")), 0o700);
 }
+
+#[tokio::test]
+async fn a_temporary_depot_has_only_the_folders_of_its_blobs() {
+    let folder = tempfile::tempdir().unwrap();
+    let depot = Depot::open_temporary(folder.path()).unwrap();
+    let digest = depot.put(b"a circuit".to_vec()).await.unwrap();
+    assert_eq!(depot.get(&digest, 9).await.unwrap(), b"a circuit"[..]);
+    assert_eq!(depot.list().await.unwrap().len(), 1);
+    let folders = fs::read_dir(folder.path().join("blobs")).unwrap();
+    assert_eq!(folders.count(), 1);
+}

@@ -47,6 +47,8 @@ pub struct ProversConfig {
     pub key_files_bytes: u64,
     /// Bytes of tables of fixed bases in each process.
     pub table_bytes: u64,
+    /// Whether an idle process makes the tables and masks for the next proof of its last circuit.
+    pub prepares_next: bool,
     /// See [`ProversConfig::for_verifying`].
     pub verifies_only: bool,
     /// Address space of each process. Untouched pages use no memory.
@@ -91,6 +93,7 @@ impl ProversConfig {
             shared_key_bytes: u64::MAX,
             idle_key_bytes: u64::MAX,
             table_bytes: Options::TABLE_BYTES,
+            prepares_next: true,
             verifies_only: false,
             // Keys, one proof at its estimated limit, and the allocator's arenas.
             address_bytes: 12 << 30,

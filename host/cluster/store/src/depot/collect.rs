@@ -13,7 +13,7 @@ use std::time::{Duration, SystemTime};
 use aureole_ledger::Digest;
 
 use super::error::{DepotError, failed};
-use super::{Depot, Inner, blocking};
+use super::{Depot, Folders, Inner, blocking};
 use crate::durable;
 
 /// A blob and what the file system says of it.
@@ -154,6 +154,9 @@ impl Inner {
         let mut blobs = Vec::new();
         let prefix = hex::encode([byte]);
         let folder = self.blobs.join(&prefix);
+        if self.folders == Folders::AsNeeded && !folder.exists() {
+            return Ok(blobs);
+        }
         let listing = || failed("list", &folder);
         for entry in fs::read_dir(&folder).map_err(listing())? {
             let entry = entry.map_err(listing())?;

@@ -191,7 +191,7 @@ fn a_child_without_a_parent_ends_soon_even_while_it_works() {
         &mut child,
         &format!(
             r#"{{"start":{{"memory_bytes":4294967296,"cpu_seconds":null,"nice":0,"role":
-            {{"prover":{{"params_dir":{0:?},"ceremony_dir":{0:?},"setup":"ceremony","threads":2,"verifies_only":false,
+            {{"prover":{{"params_dir":{0:?},"ceremony_dir":{0:?},"setup":"ceremony","threads":2,"verifies_only":false,"prepares_next":true,
             "options":{{"prover":"aureole","key_cache_bytes":1000,"verifying_cache_bytes":1000,"table_bytes":0}},
             "shared_key_bytes":1000,"key_files":{{"dir":"","bytes_max":0,"cells_min":0}},"limits":
             {{"k_max":14,"large_key_cells":0,"memory_bytes":0}}}}}}}}}}"#,
