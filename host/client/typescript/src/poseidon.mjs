@@ -2,12 +2,13 @@
 
 // Version 2 of this package has no CommonJS, which Jest's defaults need.
 import { Field } from "@noble/curves/abstract/modular.js";
-import { grainGenConstants, poseidon as permutationOf } from "@noble/curves/abstract/poseidon.js";
+import { grainGenConstants } from "@noble/curves/abstract/poseidon.js";
 
 import { bytesOf, hex, only } from "./encode.mjs";
 import { elementOf, fieldOf, listOf, MODULI, toHex } from "./fields.mjs";
 
 /** Those of halo2_gadgets' `P128Pow5T3`, and those of circomlib for two inputs. */
+const FULL_ROUNDS = 8;
 const PARTIAL_ROUNDS = { pasta: 56, bn254: 57 };
 
 /** The first element of a leaf's hash in the plugin `merkle`: the ASCII bytes `aureole/leaf/v1.`. */
@@ -68,8 +69,25 @@ export function hash(elements, field) {
   return state[0];
 }
 
-/** @param {import("./fields.mjs").Field} field */
+/**
+ * The package's own permutation reduces after every sum, and takes almost twice as long.
+ * @param {import("./fields.mjs").Field} field
+ * @returns {(state: bigint[]) => bigint[]}
+ */
 function permutation(field) {
-  const shape = { Fp: Field(MODULI[field]), t: 3, roundsFull: 8, roundsPartial: PARTIAL_ROUNDS[field], sboxPower: 5 };
-  return permutationOf({ ...shape, ...grainGenConstants(shape) });
+  const modulus = MODULI[field];
+  const shape = { Fp: Field(modulus), t: 3, roundsFull: FULL_ROUNDS, roundsPartial: PARTIAL_ROUNDS[field] };
+  const { mds, roundConstants } = grainGenConstants(shape);
+  const fifthPower = (/** @type {bigint} */ word) => {
+    const square = (word * word) % modulus;
+    return (square * square * word) % modulus;
+  };
+  return (state) =>
+    roundConstants.reduce((words, constants, round) => {
+      const isFull = round < FULL_ROUNDS / 2 || round >= roundConstants.length - FULL_ROUNDS / 2;
+      const x = fifthPower(words[0] + constants[0]);
+      const y = isFull ? fifthPower(words[1] + constants[1]) : words[1] + constants[1];
+      const z = isFull ? fifthPower(words[2] + constants[2]) : words[2] + constants[2];
+      return mds.map((row) => (row[0] * x + row[1] * y + row[2] * z) % modulus);
+    }, state);
 }
