@@ -5,6 +5,7 @@
 //! `ratio` is the main figure; what comes before is for people.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
+mod calls;
 mod circom;
 mod cold_start;
 mod figures;
@@ -40,6 +41,10 @@ async fn main() -> anyhow::Result<()> {
     }
     if name == verify::upstream::NAME {
         return verify::upstream::run(arguments);
+    }
+    if name == "calls" {
+        println!("{}", calls::run(&Vec::from_iter(arguments))?);
+        return Ok(());
     }
     let count: u32 = arguments
         .next()

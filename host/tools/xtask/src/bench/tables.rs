@@ -50,6 +50,11 @@ pub(super) enum Table {
         #[arg(long, default_value_t = VERIFY_REQUESTS)]
         requests: u32,
     },
+    /// Time of each command and client call at two sizes, compared with the least that its work needs
+    Calls {
+        /// Measure only these rows, and write no page
+        rows: Vec<String>,
+    },
     /// Time of large witnesses in the sandbox, compared with native code
     Sandbox,
     /// A first and a warm task of a large circuit, compared with upstream halo2
@@ -98,7 +103,7 @@ pub(super) enum Table {
 impl Table {
     /// `midnight` comes before `browser`, which uses its keys. `release`, `circom` and `zkbugs` are left out,
     /// because each needs another program or a data set.
-    pub(super) fn all() -> [Self; 13] {
+    pub(super) fn all() -> [Self; 14] {
         let midnight = Self::Midnight {
             rounds: MIDNIGHT_ROUNDS,
             circuits: Vec::new(),
@@ -115,6 +120,7 @@ impl Table {
             Self::Verify {
                 requests: VERIFY_REQUESTS,
             },
+            Self::Calls { rows: Vec::new() },
             Self::Sandbox,
             Self::Task,
             Self::Bugs { checkout: None },
@@ -137,6 +143,7 @@ impl Table {
         let (table, line) = super::printed(&mut self.program(workspace, setup)?)?;
         if let Self::Midnight { circuits: only, .. }
         | Self::Circom { circuits: only, .. }
+        | Self::Calls { rows: only }
         | Self::Large { rows: only } = self
             && !only.is_empty()
         {
@@ -159,6 +166,7 @@ impl Table {
             Self::Browser => ("browser", provers::PAGE, targets::BROWSER),
             Self::OrdinaryPage => ("ordinary-page", provers::PAGE, &[]),
             Self::Verify { .. } => ("verify", page::PAGE, targets::VERIFY),
+            Self::Calls { .. } => ("calls", page::PAGE, targets::CALLS),
             Self::Sandbox => ("sandbox", provers::PAGE, targets::SANDBOX),
             Self::Task => ("task", provers::PAGE, targets::TASK),
             Self::Bugs { .. } => ("bugs", "docs/audit.md", targets::BUGS),
@@ -203,6 +211,10 @@ impl Table {
                     &["verify", &requests.to_string()],
                     &[],
                 )
+            }
+            Self::Calls { rows } => {
+                super::build(workspace)?;
+                command("target/release/bench", &["calls"], rows)
             }
             Self::Browser => browser::program(workspace, setup)?,
             Self::OrdinaryPage => browser::ordinary_page(workspace, setup)?,

@@ -259,6 +259,30 @@ pub(super) const BROWSER: &[Promise] = &[
     ),
 ];
 
+pub(super) const CALLS: &[Promise] = &[
+    promise(
+        "calls",
+        "/tally",
+        "processor time of each further vote of a tally / the first",
+        Way::After,
+        Target::AtMost(0.1),
+    ),
+    promise(
+        "calls",
+        "/npm",
+        "the same for a later call of the npm verifier",
+        Way::After,
+        Target::AtMost(0.2),
+    ),
+    promise(
+        "calls",
+        "/local",
+        "a warm `prove --local` on one core / the bare proof, Merkle path of 32",
+        Way::After,
+        Target::AtMost(5.0),
+    ),
+];
+
 pub(super) const SANDBOX: &[Promise] = &[
     promise(
         "sandbox",
