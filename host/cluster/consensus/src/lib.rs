@@ -10,6 +10,7 @@ mod clock;
 mod config;
 #[cfg(test)]
 mod conformance;
+mod encoding;
 mod events;
 mod group;
 mod handle;

@@ -380,7 +380,7 @@ impl RaftLogStorage<Types> for LogStore {
 
     async fn purge(&mut self, log_id: LogId) -> Result<(), StorageError> {
         // These are two writes, so that their three syncs do not look like a disk that hangs.
-        self.write(move |writer| writer.change(Change::Purged(log_id)))
+        self.write(move |writer| writer.change(Change::Purged(log_id.into())))
             .await
             .map_err(|error| StorageIOError::write_logs(&error))?;
         self.write(Writer::shrink)

@@ -43,6 +43,7 @@ use tonic::{Code, Status};
 
 use self::message::{HandOver, MessageError, ReadIndex, decode, encode, encode_append};
 pub use self::serve::RaftService;
+use crate::encoding::{self, AppendReply, Stop, VoteReply};
 use crate::identity::Identity;
 use crate::limits::{
     APPEND_BYTES_MAX, APPEND_BYTES_MIN, BACKOFF, HELLO_PATIENCE, MESSAGE_BYTES_MAX,
@@ -303,13 +304,13 @@ impl Peer {
     async fn append(&mut self, request: v1::RaftRequest) -> Result<Answer, PeerError> {
         let patience = self.network.timeouts.member_silence();
         let send = |mut client: RaftClient<Channel>| async move { client.append(request).await };
-        let answer: Answer = self.call(patience, send).await?;
+        let answer: Result<AppendReply, Stop> = self.call(patience, send).await?;
         if answer.is_ok() {
             self.has_answered = true;
             let mut answers = self.network.answers.lock();
             answers.insert(self.target, Instant::now());
         }
-        Ok(answer)
+        Ok(answer.map(AppendReply::into).map_err(Stop::into))
     }
 
     /// Asks the member for its identity, and whether it hears a leader.
@@ -325,7 +326,7 @@ impl Peer {
     ) -> Result<(v1::HelloReply, Option<LogId>), PeerError> {
         let patience = self.network.timeouts.candidacy_answer();
         let answer = self.greet(Some(caller), patience).await?;
-        let newest = header(&answer, NEWEST_HEADER);
+        let newest = header::<encoding::LogId>(&answer, NEWEST_HEADER).map(LogId::from);
         Ok((answer.into_inner(), newest))
     }
 
@@ -385,7 +386,7 @@ impl Peer {
     /// Tells a member to stand for election.
     pub(crate) async fn elect(&self, vote: Vote) -> Result<(), PeerError> {
         let hand_over = HandOver {
-            vote,
+            vote: vote.into(),
             successor: self.target,
         };
         let payload = encode(&hand_over).map_err(|source| self.failed(source))?;
@@ -459,6 +460,7 @@ impl RaftNetwork<Types> for Peer {
         _option: RPCOption,
     ) -> Result<VoteResponse<u64>, RpcError> {
         let action = RPCTypes::Vote;
+        let rpc = encoding::VoteRequest::from(rpc);
         let payload =
             encode(&rpc).map_err(|source| self.rpc_error(action, &self.failed(source)))?;
         let request = self.request(payload);
@@ -466,7 +468,9 @@ impl RaftNetwork<Types> for Peer {
         let answer = self
             .call(self.network.timeouts.member_silence(), send)
             .await;
-        self.answered(answer.map_err(|error| self.rpc_error(action, &error))?)
+        let answer: Result<VoteReply, Stop> =
+            answer.map_err(|error| self.rpc_error(action, &error))?;
+        self.answered(answer.map(VoteReply::into).map_err(Stop::into))
     }
 
     async fn full_snapshot(
@@ -481,10 +485,10 @@ impl RaftNetwork<Types> for Peer {
             sent = self.send_snapshot(vote) => sent,
         };
         match sent {
-            Ok(Ok(response)) => Ok(response),
-            Ok(Err(fatal)) => Err(StreamingError::RemoteError(RemoteError::new(
+            Ok(Ok(vote)) => Ok(SnapshotResponse::new(vote.into())),
+            Ok(Err(stop)) => Err(StreamingError::RemoteError(RemoteError::new(
                 self.target,
-                fatal,
+                stop.into(),
             ))),
             // Back off after damage too: a snapshot is large, and may be damaged at its source.
             Err(error) => Err(StreamingError::Unreachable(Unreachable::new(&error))),

@@ -90,8 +90,8 @@ impl SingleMember {
 
     fn part(&self, bytes: u64, data: &[u8]) -> v1::SnapshotPart {
         let header = SnapshotHeader {
-            vote: Vote::new_committed(90, 9),
-            meta: SnapshotMeta::default(),
+            vote: Vote::new_committed(90, 9).into(),
+            meta: SnapshotMeta::default().into(),
             bytes,
         };
         v1::SnapshotPart {
@@ -273,11 +273,12 @@ async fn a_snapshot_is_on_disk_before_raft_decides_about_it_and_gone_if_it_is_no
     let mut part = alone.part(bytes, b"");
     // It comes from a former leader, so Raft does not install it.
     let header = SnapshotHeader {
-        vote: Vote::new_committed(0, 9),
+        vote: Vote::new_committed(0, 9).into(),
         meta: SnapshotMeta {
             last_log_id: Some(openraft::testing::log_id(0, 9, 90)),
             ..SnapshotMeta::default()
-        },
+        }
+        .into(),
         bytes,
     };
     part.header = encode(&header).unwrap();

@@ -3,7 +3,7 @@
 //! ```text
 //! AURSNAP2            8 bytes
 //! meta length         4 bytes, big endian
-//! meta                postcard of openraft's SnapshotMeta: position, members, id
+//! meta                postcard of `encoding::SnapshotMeta`: position, members, id
 //! digest              32 bytes, SHA-256 over the meta
 //! state               State::encode, which carries its own version and digest
 //! ```
@@ -28,6 +28,7 @@ use aureole_store::{TileLogError, is_disk_full};
 use parking_lot::Mutex;
 use thiserror::Error;
 
+use crate::encoding;
 use crate::raft::{LogId, SnapshotMeta};
 
 pub(crate) const FILE: &str = "snapshot";
@@ -173,7 +174,8 @@ impl SnapshotFile {
     fn write(&self, name: &str, snapshot: &Stored) -> Result<(), SnapshotError> {
         let path = self.dir.join(name);
         let temporary = self.dir.join(TEMPORARY);
-        let meta = postcard::to_stdvec(&snapshot.meta).map_err(|error| SnapshotError::Damaged {
+        let meta = encoding::SnapshotMeta::from(snapshot.meta.clone());
+        let meta = postcard::to_stdvec(&meta).map_err(|error| SnapshotError::Damaged {
             path: path.clone(),
             reason: error.to_string(),
         })?;
@@ -251,9 +253,9 @@ impl SnapshotFile {
         if next(32)? != Digest::of(&meta).as_bytes() {
             return Err(damaged("the digest of its header differs"));
         }
-        let meta = postcard::from_bytes(&meta)
+        let meta: encoding::SnapshotMeta = postcard::from_bytes(&meta)
             .map_err(|error| damaged(&format!("its header: {error}")))?;
-        Ok(Some((meta, file)))
+        Ok(Some((meta.into(), file)))
     }
 
     /// Returns the snapshot's metadata, if there is a snapshot. Fails if [`Self::read_checked`] has

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::LogError;
+use crate::encoding::{LogId, Vote};
 use crate::identity::Identity;
-use crate::raft::{LogId, Vote};
 
 /// A change of the log. Add variants only at the end, as in every stored enum.
 #[derive(Debug, Serialize, Deserialize)]
@@ -50,5 +50,37 @@ impl<'a> Change<'a> {
             return Err(unknown(format!("{} bytes follow it", rest.len())));
         }
         Ok(change)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+    use super::*;
+
+    #[test]
+    fn the_records_of_the_log_keep_their_bytes() {
+        let identity = Identity {
+            cluster: "c".to_owned(),
+            member: 2,
+            incarnation: 7,
+        };
+        let position = openraft::testing::log_id(3, 2, 9_u64);
+        let vote = crate::raft::Vote::new_committed(4, 5);
+        let records: [(Change<'_>, &[u8]); 5] = [
+            (
+                Change::Appended(vec![(9, RawBytes(&[6, 7]))]),
+                &[0, 1, 9, 2, 6, 7],
+            ),
+            (Change::Truncated(9), &[1, 9]),
+            (Change::Purged(position.into()), &[2, 3, 2, 9]),
+            (Change::Voted(vote.into()), &[3, 4, 5, 1]),
+            (Change::Belongs(identity), &[4, 1, b'c', 2, 7]),
+        ];
+        for (change, bytes) in records {
+            assert_eq!(change.encode().unwrap(), bytes);
+            assert_eq!(Change::decode(0, bytes).unwrap().encode().unwrap(), bytes);
+        }
     }
 }

@@ -7,10 +7,11 @@
 //! ```
 
 use aureole_ledger::Digest;
-use openraft::{EntryPayload, Membership};
+use openraft::EntryPayload;
 
 use super::LogError;
-use crate::raft::{Batch, Entry, LogId, Member};
+use crate::encoding::{LogId, Membership};
+use crate::raft::{self, Batch, Entry};
 
 /// Bytes of the checksum. Eight detect disk errors; forgery is not a concern on the member's own
 /// disk.
@@ -39,7 +40,7 @@ pub(crate) fn encode_entry(entry: &Entry) -> Result<(u64, Vec<u8>), LogError> {
     let begin = |kind: u32, content: usize| {
         let mut bytes = Vec::with_capacity(CHECKSUM_BYTES + HEAD_BYTES_MAX + content);
         bytes.resize(CHECKSUM_BYTES, 0);
-        postcard::to_extend(&(entry.log_id, kind), bytes).map_err(failed)
+        postcard::to_extend(&(LogId::from(entry.log_id), kind), bytes).map_err(failed)
     };
     let bytes = match &entry.payload {
         EntryPayload::Blank => begin(BLANK, 0)?,
@@ -49,7 +50,8 @@ pub(crate) fn encode_entry(entry: &Entry) -> Result<(u64, Vec<u8>), LogError> {
             bytes
         }
         EntryPayload::Membership(membership) => {
-            postcard::to_extend(membership, begin(MEMBERSHIP, 0)?).map_err(failed)?
+            postcard::to_extend(&Membership::from(membership), begin(MEMBERSHIP, 0)?)
+                .map_err(failed)?
         }
     };
     Ok((entry.log_id.index, sealed(bytes)))
@@ -81,6 +83,7 @@ pub(crate) fn decode_entry(index: u64, bytes: &[u8]) -> Result<Entry, LogError> 
     let (head, content) =
         postcard::take_from_bytes(body).map_err(|error| unknown(error.to_string()))?;
     let (log_id, kind): (LogId, u32) = head;
+    let log_id = raft::LogId::from(log_id);
     if log_id.index != index {
         return Err(damaged(format!("its index is {}", log_id.index)));
     }
@@ -88,9 +91,9 @@ pub(crate) fn decode_entry(index: u64, bytes: &[u8]) -> Result<Entry, LogError> 
         BLANK => EntryPayload::Blank,
         COMMANDS => EntryPayload::Normal(Batch::decode(content).map_err(unknown)?),
         MEMBERSHIP => {
-            let membership: Membership<u64, Member> =
+            let membership: Membership =
                 postcard::from_bytes(content).map_err(|error| unknown(error.to_string()))?;
-            EntryPayload::Membership(membership)
+            EntryPayload::Membership(membership.into())
         }
         other => return Err(unknown(format!("an entry of kind {other}"))),
     };
@@ -99,8 +102,8 @@ pub(crate) fn decode_entry(index: u64, bytes: &[u8]) -> Result<Entry, LogError> 
 
 /// An entry as a newer build would write it: undamaged, with a command of a future version.
 #[cfg(test)]
-pub(crate) fn newer_for_tests(log_id: LogId) -> (u64, Vec<u8>) {
-    let bytes = postcard::to_extend(&(log_id, COMMANDS), vec![0; CHECKSUM_BYTES]);
+pub(crate) fn newer_for_tests(log_id: raft::LogId) -> (u64, Vec<u8>) {
+    let bytes = postcard::to_extend(&(LogId::from(log_id), COMMANDS), vec![0; CHECKSUM_BYTES]);
     let newer = vec![vec![u8::MAX, 1, 2, 3]];
     let bytes = bytes.and_then(|bytes| postcard::to_extend(&newer, bytes));
     (log_id.index, sealed(bytes.unwrap_or_default()))

@@ -67,8 +67,8 @@ impl Memory {
                 }
             }
             Change::Truncated(since) => self.truncate(since),
-            Change::Purged(upto) => self.purge(upto),
-            Change::Voted(vote) => self.vote = Some(vote),
+            Change::Purged(upto) => self.purge(upto.into()),
+            Change::Voted(vote) => self.vote = Some(vote.into()),
             Change::Belongs(identity) => self.identity = Some(identity),
         }
         Ok(())

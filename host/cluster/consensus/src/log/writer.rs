@@ -103,8 +103,8 @@ impl Writer {
             // `append` handles these.
             Change::Appended(_) => {}
             Change::Truncated(since) => memory.truncate(since),
-            Change::Purged(upto) => memory.purge(upto),
-            Change::Voted(vote) => memory.vote = Some(vote),
+            Change::Purged(upto) => memory.purge(upto.into()),
+            Change::Voted(vote) => memory.vote = Some(vote.into()),
             Change::Belongs(identity) => memory.identity = Some(identity),
         }
         Ok(())
@@ -113,7 +113,7 @@ impl Writer {
     /// Writes a vote, and frees the space of old votes. A member that is cut off may stand for
     /// election twice a second, and never purges.
     pub(super) fn vote(&mut self, vote: Vote) -> Result<(), LogError> {
-        self.change(Change::Voted(vote))?;
+        self.change(Change::Voted(vote.into()))?;
         self.shrink()
     }
 
@@ -151,8 +151,8 @@ fn appended(encoded: &[(u64, Vec<u8>)]) -> Result<Vec<u8>, LogError> {
 fn marks(memory: &Memory) -> Vec<Change<'static>> {
     let marks = [
         memory.identity.clone().map(Change::Belongs),
-        memory.vote.map(Change::Voted),
-        memory.purged.map(Change::Purged),
+        memory.vote.map(|vote| Change::Voted(vote.into())),
+        memory.purged.map(|upto| Change::Purged(upto.into())),
     ];
     marks.into_iter().flatten().collect()
 }

@@ -43,7 +43,10 @@ impl Group {
         let still = self.writing.write().await;
         self.wait_for_log(successor).await?;
         let vote = self.raft.metrics().borrow().vote;
-        let hand_over = HandOver { vote, successor };
+        let hand_over = HandOver {
+            vote: vote.into(),
+            successor,
+        };
         let sync = self.last_sync();
         // Each member writes its new vote, and its disk may be slow. It is enough that the message has arrived, because
         // Raft handles the successor's request after it.

@@ -7,8 +7,9 @@ use openraft::raft::AppendEntriesRequest;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
+use crate::encoding::{LogId, SnapshotMeta, Vote};
 use crate::log::{LogError, RawBytes, decode_entry, encode_entry};
-use crate::raft::{LogId, SnapshotMeta, Types, Vote};
+use crate::raft::{self, Types};
 
 /// The first byte of every message. A build that changes a message raises it and still reads the one
 /// before: members are updated one after another.
@@ -58,8 +59,9 @@ pub(crate) struct HandOver {
 
 impl HandOver {
     /// Returns the vote that the successor will ask for.
-    pub(crate) fn successors_vote(&self) -> Vote {
-        Vote::new(self.vote.leader_id().term + 1, self.successor)
+    pub(crate) fn successors_vote(&self) -> raft::Vote {
+        let term = raft::Vote::from(self.vote).leader_id().term;
+        raft::Vote::new(term + 1, self.successor)
     }
 }
 
@@ -113,9 +115,9 @@ pub(crate) fn encode_append(
         entries.push(encoded);
     }
     encode(&Append {
-        vote: append.vote,
-        previous: append.prev_log_id,
-        committed: append.leader_commit,
+        vote: append.vote.into(),
+        previous: append.prev_log_id.map(LogId::from),
+        committed: append.leader_commit.map(LogId::from),
         entries: raw(&entries),
     })
     .map(Ok)
@@ -133,18 +135,18 @@ pub(crate) fn decode_append(bytes: &[u8]) -> Result<AppendEntriesRequest<Types>,
     let entries = append.entries.iter();
     let entries = entries.map(|(index, bytes)| decode_entry(*index, bytes.0));
     Ok(AppendEntriesRequest {
-        vote: append.vote,
-        prev_log_id: append.previous,
-        leader_commit: append.committed,
+        vote: append.vote.into(),
+        prev_log_id: append.previous.map(LogId::into),
+        leader_commit: append.committed.map(LogId::into),
         entries: entries.collect::<Result<_, _>>()?,
     })
 }
 
 /// An append of entries as they are given.
 #[cfg(test)]
-pub(crate) fn append_for_tests(vote: Vote, entries: &[(u64, Vec<u8>)]) -> Vec<u8> {
+pub(crate) fn append_for_tests(vote: raft::Vote, entries: &[(u64, Vec<u8>)]) -> Vec<u8> {
     let append = Append {
-        vote,
+        vote: vote.into(),
         previous: None,
         committed: None,
         entries: raw(entries),

@@ -23,11 +23,13 @@ use super::{
     Answer, CERTIFICATE_HEADER, CONDITION_HEADER, NEWEST_HEADER, SPEED_HEADER, STANDING_HEADER,
     UNFIT_HEADER,
 };
+use crate::encoding::{self, AppendReply, Stop, VoteReply, VoteRequest};
 use crate::group::Group;
 use crate::limits::{
     APPENDS_AT_ONCE, SNAPSHOT_BYTES_MAX, SNAPSHOT_PART_BYTES, SNAPSHOT_SILENCE_MAX,
 };
 use crate::log::LogError;
+use crate::raft::Vote;
 use crate::runtime::apart;
 use crate::snapshot::{SnapshotState, Stored};
 
@@ -165,10 +167,11 @@ impl RaftService {
         let payload = self.payload(request)?;
         let hand_over: HandOver = decode(&payload).map_err(|error| self.unusable(&error))?;
         let vote = self.group.raft.metrics().borrow().vote;
-        if vote != hand_over.vote || !vote.is_committed() {
+        let senders = Vote::from(hand_over.vote);
+        if vote != senders || !vote.is_committed() {
             return Err(Status::failed_precondition(format!(
-                "member {} follows {vote}, not {}",
-                self.group.identity.member, hand_over.vote
+                "member {} follows {vote}, not {senders}",
+                self.group.identity.member
             )));
         }
         Ok(hand_over)
@@ -230,15 +233,13 @@ async fn next_part(
 }
 
 /// Encodes Raft's answer, which may be the error that Raft has stopped.
-fn reply<T: Serialize>(answer: &Result<T, Fatal<u64>>) -> Result<v1::RaftReply, Status> {
-    let payload = encode(answer).map_err(|error| Status::internal(error.to_string()))?;
-    Ok(v1::RaftReply { payload })
+fn reply<T: Serialize>(answer: Result<T, Fatal<u64>>) -> Reply {
+    let payload = encode(&answer.map_err(Stop::from));
+    let payload = payload.map_err(|error| Status::internal(error.to_string()))?;
+    Ok(Response::new(v1::RaftReply { payload }))
 }
 
-#[allow(
-    clippy::result_large_err,
-    reason = "it is openraft's error, sent as it is"
-)]
+#[allow(clippy::result_large_err, reason = "it is openraft's error")]
 fn fatal<T>(answer: Result<T, RaftError<u64>>) -> Result<T, Fatal<u64>> {
     answer.map_err(|error| match error {
         RaftError::Fatal(fatal) => fatal,
@@ -252,7 +253,7 @@ impl RaftRpc for RaftService {
 
     async fn append(&self, request: Request<v1::RaftRequest>) -> Reply {
         let answer = self.appended(request.into_inner()).await?;
-        Ok(Response::new(reply(&answer)?))
+        reply(answer.map(AppendReply::from))
     }
 
     /// Leaders of release 646502ce try such a stream first. They send single appends after this answer.
@@ -267,12 +268,12 @@ impl RaftRpc for RaftService {
 
     async fn vote(&self, request: Request<v1::RaftRequest>) -> Reply {
         let payload = self.payload(request)?;
-        let vote = decode(&payload).map_err(|error| self.unusable(&error))?;
+        let request: VoteRequest = decode(&payload).map_err(|error| self.unusable(&error))?;
         let answer = match self.group.refuses_votes().await {
             Some(refusal) => Ok(refusal),
-            None => fatal(self.group.raft.vote(vote).await),
+            None => fatal(self.group.raft.vote(request.into()).await),
         };
-        Ok(Response::new(reply(&answer)?))
+        reply(answer.map(VoteReply::from))
     }
 
     async fn install(&self, request: Request<Streaming<v1::SnapshotPart>>) -> Reply {
@@ -343,7 +344,8 @@ impl RaftRpc for RaftService {
             settings: self.group.settings.clone().into_iter().collect(),
         });
         if let Some(newest) = newest {
-            let newest = encode(&newest).map_err(|error| Status::internal(error.to_string()))?;
+            let newest = encode(&encoding::LogId::from(newest))
+                .map_err(|error| Status::internal(error.to_string()))?;
             let newest = MetadataValue::from_bytes(&newest);
             reply.metadata_mut().insert_bin(NEWEST_HEADER, newest);
         }
@@ -371,7 +373,7 @@ impl RaftRpc for RaftService {
 /// Stores a snapshot on disk and passes it to Raft. The file is removed if Raft does not install
 /// it.
 async fn install(group: &Group, header: SnapshotHeader, state: Vec<u8>) -> Reply {
-    let meta = header.meta;
+    let meta = header.meta.into();
     let (file, stored) = (group.snapshots.clone(), Stored { meta, state });
     let kept = apart(move || file.receive(&stored).map(|()| stored)).await;
     let kept = kept.map_err(|error| Status::internal(error.to_string()))?;
@@ -383,7 +385,7 @@ async fn install(group: &Group, header: SnapshotHeader, state: Vec<u8>) -> Reply
     };
     let answer = group
         .raft
-        .install_full_snapshot(header.vote, snapshot)
+        .install_full_snapshot(header.vote.into(), snapshot)
         .await;
     // A Raft that has stopped may have purged its log: the next start needs the file.
     if answer.is_ok() {
@@ -393,7 +395,7 @@ async fn install(group: &Group, header: SnapshotHeader, state: Vec<u8>) -> Reply
                 "an unused snapshot file could not be removed; the next start removes it");
         }
     }
-    Ok(Response::new(reply(&answer)?))
+    reply(answer.map(|installed| encoding::Vote::from(installed.vote)))
 }
 
 /// An answer without content.

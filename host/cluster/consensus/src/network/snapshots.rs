@@ -8,11 +8,10 @@ use std::io::Cursor;
 
 use aureole_api::internal::v1;
 use aureole_store::IdleTimer;
-use openraft::error::Fatal;
-use openraft::raft::SnapshotResponse;
 
 use super::message::{SnapshotHeader, decode, encode};
 use super::{Peer, PeerError, refused, sized};
+use crate::encoding::{self, Stop};
 use crate::limits::{SNAPSHOT_PART_BYTES, SNAPSHOT_PATIENCE};
 use crate::raft::Vote;
 use crate::runtime::apart;
@@ -21,11 +20,11 @@ use crate::snapshot::SnapshotError;
 // === impl Peer ===
 
 impl Peer {
-    /// Sends a snapshot over a channel of its own.
+    /// Sends a snapshot over a channel of its own. Returns the member's vote.
     pub(super) async fn send_snapshot(
         &self,
         vote: Vote,
-    ) -> Result<Result<SnapshotResponse<u64>, Fatal<u64>>, PeerError> {
+    ) -> Result<Result<encoding::Vote, Stop>, PeerError> {
         let _ = self.hello().await?;
         // Read the current file, which may be newer than the snapshot that openraft knows.
         let file = self.network.snapshots.clone();
@@ -37,8 +36,8 @@ impl Peer {
         })?;
         let data = snapshot.state;
         let header = SnapshotHeader {
-            vote,
-            meta: snapshot.meta,
+            vote: vote.into(),
+            meta: snapshot.meta.into(),
             bytes: u64::try_from(data.len()).unwrap_or(u64::MAX),
         };
         let first = v1::SnapshotPart {
