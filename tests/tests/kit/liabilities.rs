@@ -145,9 +145,12 @@ fn page_and_package_verify_a_customers_file_and_one_for_ethereum_while_the_node_
     install_package(folder)?;
     let sites = [scripts.join("sites.mjs"), browser, Need::Browser.folder()];
     run(Command::new(&program).args(sites).arg(folder))?;
-    let script = folder.join("package.mjs");
-    fs::copy(scripts.join("package.mjs"), &script)?;
-    run(Command::new(program).arg(script).arg(folder))
+    for name in ["package.mjs", "workers.mjs"] {
+        let script = folder.join(name);
+        fs::copy(scripts.join(name), &script)?;
+        run(Command::new(&program).arg(script).arg(folder))?;
+    }
+    Ok(())
 }
 
 /// Saves the verifier's page.

@@ -13,8 +13,10 @@ const byId = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (docu
 
 /** @type {{ name: string, blob: Blob } | undefined} */
 let chosen;
-/** @type {Worker | undefined} */
+/** @type {Worker | undefined} The worker of the check that runs. */
 let worker;
+/** @type {Worker | undefined} The worker of the last check, which has kept its key. */
+let idle;
 
 /** @param {string} id */
 function embedded(id) {
@@ -184,12 +186,16 @@ async function check(maxWork) {
   const stop = button("Stop", () => finish({ error: "you stopped the check" }));
   show("busy", element("section", element("h2", "Checking…"), element("p", "Most proofs take a second."), stop));
   window.scrollTo(0, 0);
-  const own = new Worker(script);
+  const own = idle ?? new Worker(script);
+  idle = undefined;
   worker = own;
   // The answer about an earlier file must never stand under a later file's name.
   const finish = (/** @type {Answer} */ given) => {
-    own.terminate();
-    if (worker === own) report(given);
+    if (worker !== own) return;
+    worker = undefined;
+    if (given.reusable) idle = own;
+    else own.terminate();
+    report(given);
   };
   own.onmessage = (event) => finish(event.data);
   own.onerror = () => finish({ error: "the verifier could not start: use a current browser" });

@@ -1,10 +1,18 @@
 // @ts-check
-// Verifies Aureole's proof files in browsers and Node. Each call has a worker of its own.
+// Verifies Aureole's proof files in browsers and Node. A worker has one call at a time, and keeps its keys for later calls.
 
 /** @import { Answer, Options, ProofFile, Verdict } from "./types.js" */
+/** @typedef {{ packed: Uint8Array, recipient: unknown[], files: Uint8Array[] }} Job */
+/** @typedef {{ worker: Worker | import("node:worker_threads").Worker, script: string, packed: Uint8Array, timer?: NodeJS.Timeout }} Thread */
 
 // Bundlers leave this alone, unlike an import of Node's modules.
 const node = typeof globalThis.process?.getBuiltinModule === "function" ? globalThis.process : undefined;
+
+// The global timers may be a test's fakes, or those of jsdom, which cannot let a process end.
+const timers = node?.getBuiltinModule("node:timers") ?? globalThis;
+
+/** A worker ends and frees its memory after so long without a call. Making a key again takes about a second. */
+const IDLE_MILLISECONDS = 5 * 60_000;
 
 /** The empty element of the page that takes a proof file. */
 const PLACE = '<script type="text/plain" id="proof">';
@@ -17,6 +25,12 @@ export const copied = {};
 const loaded = new Map();
 /** @type {{ createScriptURL(url: string): string } | undefined} */
 let policy;
+/** @type {Set<Thread>} The workers without a call, in the order of their last use. */
+const idle = new Set();
+/** The calls that have a worker. */
+let running = 0;
+/** @type {Set<() => void>} Each lets one call go on that waits for a worker. */
+const waiting = new Set();
 
 /**
  * Takes these bytes in place of the package's files.
@@ -26,6 +40,7 @@ let policy;
 export function useFiles(module, worker) {
   Object.assign(inlined, { "verifier.bin": async () => module, "worker.js": async () => worker });
   loaded.clear();
+  idle.forEach(end);
 }
 
 /**
@@ -47,12 +62,8 @@ export async function verify(file, options = {}) {
   ];
   if (!node && !globalThis.Worker) throw new Error("no worker can start here: verify in a page, or in an extension's offscreen document");
   const job = { packed: await own("verifier.bin", filesUrl), recipient, files: [...publishedFiles, ...(keyFiles ?? []), await bytesOf(file)] };
-  let answer = await (node ? run(new TextDecoder().decode(await own("worker.js", filesUrl)), job, signal) : inBrowser(filesUrl, job, signal));
-  // In WebKitGTK the module now and then traps on a file that it otherwise verifies. A verdict is never asked for twice.
-  if (!node && "trapped" in answer) {
-    console.warn("aureole-verify repeats a failed call in a new worker: its module trapped");
-    answer = await inBrowser(filesUrl, job, signal);
-  }
+  await takeTurn(signal);
+  const answer = await ask(filesUrl, job, signal).finally(passTurn);
   if ("error" in answer) {
     throw new Error(answer.error + (answer.work ? `: if you expect so large a circuit, pass maxWork: ${answer.work}` : ""));
   }
@@ -152,8 +163,52 @@ async function read(url) {
   return bytes;
 }
 
-/** @type {(folder: Options["filesUrl"], job: object, signal?: AbortSignal) => Promise<Answer>} */
-async function inBrowser(folder, job, signal) {
+/**
+ * Waits while each core has a call. More workers would only make the same keys again, in more memory.
+ * @param {AbortSignal} [signal]
+ */
+async function takeTurn(signal) {
+  signal?.throwIfAborted();
+  const cores = node ? node.getBuiltinModule("node:os").availableParallelism() : globalThis.navigator?.hardwareConcurrency;
+  // With two, one slow file does not hold up all others.
+  if (running < Math.max(cores || 0, 2)) {
+    running++;
+    return;
+  }
+  await new Promise((resolve, reject) => {
+    const proceed = () => {
+      signal?.removeEventListener("abort", abort);
+      resolve(undefined);
+    };
+    const abort = () => {
+      waiting.delete(proceed);
+      reject(signal?.reason);
+    };
+    waiting.add(proceed);
+    signal?.addEventListener("abort", abort);
+  });
+}
+
+function passTurn() {
+  const [proceed] = waiting;
+  if (waiting.delete(proceed)) proceed();
+  else running--;
+}
+
+/** @type {(folder: Options["filesUrl"], job: Job, signal?: AbortSignal) => Promise<Answer>} */
+async function ask(folder, job, signal) {
+  // The last one has the most recent keys, and lets the others end.
+  const kept = [...idle].filter((thread) => thread.packed === job.packed).pop();
+  const answer = await (kept ? run(kept, job, signal) : inNewWorker(folder, job, signal));
+  if (node || !("trapped" in answer)) return answer;
+  // In WebKitGTK the module now and then traps on a file that it otherwise verifies. A verdict is never asked for twice.
+  console.warn("aureole-verify repeats a failed call in a new worker: its module trapped");
+  return inNewWorker(folder, job, signal);
+}
+
+/** @type {(folder: Options["filesUrl"], job: Job, signal?: AbortSignal) => Promise<Answer>} */
+async function inNewWorker(folder, job, signal) {
+  if (node) return run(new TextDecoder().decode(await own("worker.js", folder)), job, signal);
   const file = async () => run(urlOf("worker.js", folder), job, signal);
   const blob = async () => {
     const url = URL.createObjectURL(new Blob([(await own("worker.js", folder)).slice()], { type: "text/javascript" }));
@@ -174,31 +229,82 @@ async function inBrowser(folder, job, signal) {
 }
 
 /**
- * Runs the job in a new worker.
- * @param {string} script Its address, or in Node its text.
- * @param {object} job
+ * Runs the job. The worker is kept only after an answer that allows it, and never after an abort or a crash.
+ * @param {Thread | string} where An idle worker, or the script for a new one: its address, or in Node its text.
+ * @param {Job} job
  * @param {AbortSignal} [signal]
  * @returns {Promise<Answer>}
  */
-async function run(script, job, signal) {
+async function run(where, job, signal) {
   signal?.throwIfAborted();
+  const thread = typeof where === "string" ? start(where, job.packed) : where;
+  wake(thread);
+  let abort = () => {};
+  try {
+    /** @type {Answer} */
+    const answer = await new Promise((resolve, reject) => {
+      abort = () => reject(signal?.reason);
+      signal?.addEventListener("abort", abort);
+      listen(thread, resolve, reject);
+      thread.worker.postMessage(job);
+    });
+    if (answer.reusable) rest(thread);
+    else end(thread);
+    return answer;
+  } catch (error) {
+    end(thread);
+    throw error;
+  } finally {
+    signal?.removeEventListener("abort", abort);
+  }
+}
+
+/** @type {(script: string, packed: Uint8Array) => Thread} */
+function start(script, packed) {
   // Flags such as --input-type are for the main script only.
   const worker = node ? new (node.getBuiltinModule("node:worker_threads").Worker)(script, { execArgv: [], eval: true }) : construct(script);
-  let abort = () => {};
-  return new Promise((resolve, reject) => {
-    abort = () => reject(signal?.reason);
-    signal?.addEventListener("abort", abort);
-    if ("on" in worker) return worker.on("message", resolve).on("error", reject).postMessage(job);
-    worker.onmessage = (event) => resolve(event.data);
-    worker.onerror = (event) => {
-      event.preventDefault();
-      reject(new Error(`${script}: ${event.message ?? "missing, or refused by the page's headers"}`));
-    };
-    worker.postMessage(job);
-  }).finally(() => {
-    signal?.removeEventListener("abort", abort);
-    worker.terminate();
-  });
+  return { worker, script, packed };
+}
+
+/** @type {(thread: Thread, onAnswer: (answer: Answer) => void, onError: (error: unknown) => void) => void} Replaces the earlier listeners. */
+function listen({ worker, script }, onAnswer, onError) {
+  if ("on" in worker) {
+    worker.removeAllListeners("message").removeAllListeners("error").on("message", onAnswer).on("error", onError);
+    return;
+  }
+  worker.onmessage = (event) => onAnswer(event.data);
+  worker.onerror = (event) => {
+    event.preventDefault();
+    onError(new Error(`${script}: ${event.message ?? "missing, or refused by the page's headers"}`));
+  };
+}
+
+/**
+ * Keeps a worker for later calls. In Node, it does not keep the process alive.
+ * @param {Thread} thread
+ */
+function rest(thread) {
+  const stop = () => end(thread);
+  listen(thread, stop, stop);
+  idle.add(thread);
+  thread.timer = /** @type {NodeJS.Timeout} */ (timers.setTimeout(stop, IDLE_MILLISECONDS));
+  if ("unref" in thread.worker) {
+    thread.worker.unref();
+    thread.timer.unref();
+  }
+}
+
+/** @param {Thread} thread */
+function wake(thread) {
+  idle.delete(thread);
+  timers.clearTimeout(thread.timer);
+  if ("ref" in thread.worker) thread.worker.ref();
+}
+
+/** @param {Thread} thread */
+function end(thread) {
+  wake(thread);
+  thread.worker.terminate();
 }
 
 /** @param {string} url */

@@ -78,11 +78,11 @@ export interface Verdict {
 /** A proof file: its text, its bytes, or its parsed JSON. */
 export type ProofFile = string | ArrayBuffer | ArrayBufferView | Blob | object;
 
-/** Verifies a proof file in a worker. Rejects if the file cannot be checked; a bad proof is a verdict. */
+/** Verifies a proof file in a worker, which keeps the key for later calls. Rejects if the file cannot be checked; a bad proof is a verdict. */
 export function verify(file: ProofFile, options?: Options): Promise<Verdict>;
 
 /** Puts a proof file into the text of a node's page `/verify`. The result verifies itself offline. */
 export function selfVerifyingPage(page: string, file: string | Uint8Array): string;
 
-/** The answer of worker.js. */
-export type Answer = { verdict: Verdict } | { error: string; work?: number | null; trapped?: true };
+/** The answer of worker.js. Only with `reusable` may the worker get another file. */
+export type Answer = ({ verdict: Verdict } | { error: string; work?: number | null; trapped?: true }) & { reusable?: boolean };

@@ -1,5 +1,5 @@
 // @ts-check
-// Runs the verifier, a WASI command, on one file. It imports nothing, so that a page can start it from a blob.
+// Runs the verifier, a WASI command, on one file after another. It imports nothing, so that a page can start it from a blob.
 
 /** @typedef {{ packed: Uint8Array<ArrayBuffer>, recipient: object, files: Uint8Array[] }} Job */
 
@@ -13,6 +13,18 @@ const TABLE_BYTES = 32 << 16;
 
 /** WASI's error for a function that this host lacks. */
 const NOT_SUPPORTED = 52;
+
+/** A module's memory never shrinks, so a worker that has grown beyond this gets no further file. It has room for 2^16 rows. */
+const KEPT_BYTES_MAX = 256 << 20;
+
+/** @type {Uint8Array[]} The rest of the current job's input. */
+let input = [];
+/** What the current job has written, by file descriptor. */
+let written = ["", "", ""];
+/** @type {WebAssembly.Memory} */
+let memory;
+/** @type {(() => void) | undefined} Verifies a further file, with the keys that the module has made. */
+let verifyNext;
 
 /**
  * Undoes `cargo xtask modules`, which leaves out halo2curves' table of small numbers.
@@ -43,12 +55,12 @@ async function unpack(packed) {
   return module;
 }
 
-/** @param {Job} job */
-async function run({ packed, recipient, files }) {
-  const input = [new TextEncoder().encode(`${JSON.stringify(recipient)}\n`), ...files];
-  const [decoder, written] = [new TextDecoder(), ["", "", ""]];
-  /** @type {WebAssembly.Memory} */
-  let memory;
+/**
+ * Returns the command's entry, which verifies the first file.
+ * @param {Job["packed"]} packed
+ */
+async function instantiate(packed) {
+  const decoder = new TextDecoder();
   const words = () => new Uint32Array(memory.buffer);
   const bytes = (/** @type {number} */ at, /** @type {number} */ length) => new Uint8Array(memory.buffer, at >>> 0, length >>> 0);
   // Reads and writes may be short, so the first buffer that has room is enough.
@@ -92,13 +104,24 @@ async function run({ packed, recipient, files }) {
   const host = new Proxy(wasi, { get: (_, name) => wasi[String(name)] ?? (() => NOT_SUPPORTED) });
   const { instance } = await WebAssembly.instantiate(await unpack(packed), { wasi_snapshot_preview1: host });
   memory = /** @type {WebAssembly.Memory} */ (instance.exports.memory);
+  verifyNext = /** @type {() => void} */ (instance.exports.verify_next);
+  return /** @type {() => void} */ (instance.exports._start);
+}
+
+/** @param {Job} job */
+async function run({ packed, recipient, files }) {
+  const verify = verifyNext ?? (await instantiate(packed));
+  input = [new TextEncoder().encode(`${JSON.stringify(recipient)}\n`), ...files];
+  written = ["", "", ""];
   try {
-    /** @type {() => void} */ (instance.exports._start)();
+    verify();
   } catch (error) {
+    // The module's state is lost, so this answer is not `reusable`.
     const cause = written[2].trim().slice(0, 300) || error;
     return { error: `the verifier stopped on this file, so try \`aureole verify\`: ${cause}`, trapped: true };
   }
-  return JSON.parse(written[1]);
+  input = [];
+  return { ...JSON.parse(written[1]), reusable: memory.buffer.byteLength <= KEPT_BYTES_MAX };
 }
 
 const port = globalThis.process?.getBuiltinModule?.("node:worker_threads").parentPort ?? self;

@@ -4,9 +4,12 @@
 //! of those files follow, and then the proof file.
 //! Its output is `{"verdict": …}` or `{"error": "…", "work": …}`. WASI gives halo2-axiom the randomness
 //! and the environment variable that it needs.
+//!
+//! After the command has ended, its host may call `verify_next` for each further input. The keys stay in memory.
 
-use std::io::{self, Read as _, Write as _};
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::io::{self, BufRead as _, Read as _, Write as _};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use aureole_ipa::params_in_memory;
 use aureole_ir::CheckedCircuit;
@@ -22,8 +25,11 @@ use serde_json::json;
 const SHIPPED: &[u8] = include_bytes!("../pasta.params");
 const SHIPPED_K_MIN: u32 = 4;
 
+/// The shipped parameters that were read so far, by k. Reading takes a square root for each point.
+static READ: Mutex<BTreeMap<u32, Arc<PastaParams>>> = Mutex::new(BTreeMap::new());
+
 /// The first line of the input.
-type Demands = (Recipient, Option<u64>, Option<u64>, Option<Vec<u64>>);
+type Demands = (Recipient, Option<usize>, Option<u64>, Option<Vec<usize>>);
 
 struct BundledParameters;
 
@@ -41,15 +47,35 @@ impl Parameters for BundledParameters {
 
     fn pasta(&self, circuit: &CheckedCircuit) -> Result<Arc<PastaParams>, Cause> {
         let k = circuit.shape().k;
-        match shipped(k) {
-            Some(file) => Ok(Arc::new(params_in_memory(k, file)?)),
-            None => Computed.pasta(circuit),
+        let Some(file) = shipped(k) else {
+            return Computed.pasta(circuit);
+        };
+        let mut read = READ.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(params) = read.get(&k) {
+            return Ok(Arc::clone(params));
         }
+        let params = Arc::new(params_in_memory(k, file)?);
+        read.insert(k, Arc::clone(&params));
+        Ok(params)
     }
 }
 
+/// Runs the command again, which a host may start only once. Returns whether it has written its answer.
+#[expect(unsafe_code, reason = "JavaScript calls it by this name")]
+#[unsafe(no_mangle)]
+extern "C" fn verify_next() -> bool {
+    answer_input().is_ok()
+}
+
 fn main() -> io::Result<()> {
-    let answer = match judge() {
+    answer_input()
+}
+
+fn answer_input() -> io::Result<()> {
+    // All of it is read first, so that an error leaves no bytes behind for the next input.
+    let mut input = Vec::new();
+    io::stdin().read_to_end(&mut input)?;
+    let answer = match judge(&input) {
         Ok(verdict) => json!({ "verdict": verdict }),
         Err(error) => {
             let first: &dyn std::error::Error = &*error;
@@ -61,30 +87,29 @@ fn main() -> io::Result<()> {
             json!({ "error": Vec::from_iter(chain.map(ToString::to_string)).join(": "), "work": work })
         }
     };
-    writeln!(io::stdout(), "{answer}")
+    io::stdout().write_all(format!("{answer}\n").as_bytes())
 }
 
-fn next_file(size: u64) -> io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    io::stdin().take(size).read_to_end(&mut bytes)?;
-    Ok(bytes)
-}
-
-fn judge() -> Result<Verdict, Cause> {
+fn judge(mut input: &[u8]) -> Result<Verdict, Cause> {
     let mut line = String::new();
-    io::stdin().read_line(&mut line)?;
+    input.read_line(&mut line)?;
+    let mut next_file = |size: usize| {
+        input
+            .split_off(..size)
+            .ok_or("the input ends within a file")
+    };
     let (recipient, published, max_work, key_files): Demands = serde_json::from_str(&line)
         .map_err(|error| format!("the options are malformed: {error}"))?;
     let mut options = Options::default();
     if let Some(size) = published {
-        options.published = Some(Published::read(&next_file(size)?)?);
+        options.published = Some(Published::read(next_file(size)?)?);
     }
     options.max_work = max_work;
-    let read = |size| Ok::<_, Cause>(KeyFile::read(&next_file(size)?)?);
+    let read = |size| Ok::<_, Cause>(KeyFile::read(next_file(size)?)?);
     options.key_files = key_files
         .map(|sizes| sizes.into_iter().map(read).collect())
         .transpose()?;
-    let file = ProofFile::read(&next_file(u64::MAX)?)?;
+    let file = ProofFile::read(input)?;
     Ok(verify_with(
         &file,
         &recipient,
