@@ -46,6 +46,13 @@ enum Verb {
         /// Measure only these circuits, and write no page
         cases: Vec<String>,
     },
+    /// Time of one proof, compared with an earlier commit of our prover
+    Earlier {
+        /// That commit's `target/peers/release/aureole-peers`
+        program: String,
+        /// Measure only these circuits
+        cases: Vec<String>,
+    },
     #[command(flatten)]
     Table(Table),
     #[command(flatten)]
@@ -186,6 +193,11 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let benches = match &options.verb {
         Some(Verb::Page) => return page::write(workspace),
         Some(Verb::Prove { cases }) => return prove(workspace, cases),
+        Some(Verb::Earlier { program, cases }) => {
+            build_peers(workspace)?;
+            let mut peers = Command::new(workspace.join(PEERS));
+            return last_line(workspace, peers.arg("earlier").arg(program).args(cases)).map(drop);
+        }
         Some(Verb::Table(table)) => return table.run(workspace, setup),
         Some(Verb::One(bench)) => vec![bench.clone()],
         None => all(options.quick),

@@ -5,6 +5,7 @@
 
 mod action;
 mod cases;
+mod earlier;
 mod mutants;
 mod side;
 
@@ -38,7 +39,11 @@ fn main() -> anyhow::Result<()> {
             .find(|case| case.name == name)
             .with_context(|| format!("no case is named {name}"))
     };
-    let cases: Vec<&Case> = match arguments.as_slice() {
+    let chosen = |names: &[String]| match names {
+        [] => Ok(Vec::from_iter(&CASES)),
+        names => names.iter().map(named).collect(),
+    };
+    let cases = match arguments.as_slice() {
         [side, case, prover] if side == "side" => {
             return side::serve(folder, named(case)?, serde_json::from_str(prover)?);
         }
@@ -46,8 +51,10 @@ fn main() -> anyhow::Result<()> {
             return side::serve_loops(depth.parse()?, k.parse()?);
         }
         [verb, seed] if verb == "mutants" => return mutants::run(folder, seed.parse()?),
-        [] => CASES.iter().collect(),
-        names => names.iter().map(named).collect::<Result<_, _>>()?,
+        [verb, program, names @ ..] if verb == "earlier" => {
+            return earlier::compare(folder, Path::new(program), &chosen(names)?);
+        }
+        names => chosen(names)?,
     };
     let (judge, cores) = (
         side::backends(folder, ProverKind::Aureole)?,

@@ -74,7 +74,12 @@ pub fn backends(folder: &Path, prover: ProverKind) -> anyhow::Result<Backends> {
 
 impl Side {
     pub fn start(case: &Case, prover: Prover) -> anyhow::Result<Self> {
-        let mut command = Command::new(std::env::current_exe()?);
+        Self::of_program(&std::env::current_exe()?, case, prover)
+    }
+
+    /// A side of another build of this program.
+    pub fn of_program(program: &Path, case: &Case, prover: Prover) -> anyhow::Result<Self> {
+        let mut command = Command::new(program);
         command.envs((prover == Prover::Fma).then_some(("AUREOLE_ARITHMETIC", "fma")));
         command.args(["side", case.name, &serde_json::to_string(&prover)?]);
         let mut process = command
