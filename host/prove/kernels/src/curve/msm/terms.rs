@@ -10,6 +10,9 @@ use crate::{
 const REPEATS_MIN: usize = 3;
 const REPEATED_BITS_MIN: u32 = 48;
 
+/// With so many counters for each key, fewer than 3% of random keys share theirs with two others.
+const SLOTS_FOR_KEY: usize = 4;
+
 /// A scalar other than zero, as a sign and a magnitude below half the prime.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Term {
@@ -102,8 +105,9 @@ impl Terms {
         let large = (0..)
             .zip(self.list.iter())
             .filter(|(_, term)| term.bits >= REPEATED_BITS_MIN);
-        let mut order = Wiped(Vec::with_capacity(self.list.len()));
-        order.extend(large.map(|(index, term): (u64, _)| hash(term) >> 32 << 32 | index));
+        let mut keys = Wiped(Vec::with_capacity(self.list.len()));
+        keys.extend(large.map(|(index, term): (u64, _)| hash(term) >> 32 << 32 | index));
+        let mut order = crowded(&keys);
         order.sort_unstable();
         let value = |key: &u64| self.list[*key as u32 as usize].magnitude;
         let mut places = Runs::with_capacity(order.len());
@@ -137,6 +141,21 @@ impl Terms {
         self.list.truncate(kept);
         (values, runs)
     }
+}
+
+/// The keys whose first bits are those of enough other keys. No other key can belong to a repeated value, and most
+/// columns have few such keys, so this spares most of the sorting.
+fn crowded(keys: &[u64]) -> Wiped<u64> {
+    let slots = (SLOTS_FOR_KEY * keys.len().max(1)).next_power_of_two();
+    let slot = |key: u64| (key >> (u64::BITS - slots.ilog2())) as usize;
+    let mut counts = Wiped(vec![0_u8; slots]);
+    for &key in keys {
+        counts[slot(key)] = counts[slot(key)].saturating_add(1);
+    }
+    let is_crowded = |key: &u64| usize::from(counts[slot(*key)]) >= REPEATS_MIN;
+    let mut crowded = Wiped(Vec::with_capacity(keys.len()));
+    crowded.extend(keys.iter().copied().filter(is_crowded));
+    crowded
 }
 
 /// Runs of places in a list of terms.
