@@ -34,6 +34,20 @@ fn each_form_of_an_input_gives_the_public_signals_that_circom_computes() -> anyh
 }
 
 #[test]
+fn powers_are_those_that_circom_computes() -> anyhow::Result<()> {
+    let user = User::with_node()?;
+    let templates = "template Main() { signal input values[6]; signal output out[6][6];
+        for (var i = 0; i < 6; i++) { for (var j = 0; j < 6; j++) {
+            out[i][j] <-- values[i] ** values[j]; _ <== out[i][j] * values[i]; } } }";
+    let r1cs = user.compile("powers", templates, &[])?;
+    user.run("plugin build powers.r1cs")?.text()?;
+    user.run("plugin upload powers.wasm")?.text()?;
+    let values = json!({"values": [0, 1, 2, 121, -1, "0x1fedcba9876543210fedcba987654321"]});
+    user.write("powers.json", values.to_string())?;
+    user.prove_as_circom_does("powers", &r1cs)
+}
+
+#[test]
 fn a_wrong_input_is_refused_with_its_signal_or_its_template_and_line() -> anyhow::Result<()> {
     let user = User::with_node()?;
     user.build("shapes", Compiler::USUAL)?;
