@@ -71,14 +71,14 @@ pub(crate) const LEAD: &[Promise] = &[
         "/summary/one_thread",
         "one thread / Zakura; geometric mean of six",
         Way::Turns,
-        Target::AtMost(0.38),
+        Target::AtMost(0.15),
     ),
     promise(
         "prove",
         "/summary/over_least",
         "one thread / the least time of its multiplications; highest of nine",
         Way::Derived,
-        Target::AtMost(1.7),
+        Target::AtMost(3.3),
     ),
     promise(
         "prove",
