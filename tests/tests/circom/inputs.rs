@@ -42,7 +42,8 @@ fn powers_are_those_that_circom_computes() -> anyhow::Result<()> {
     let r1cs = user.compile("powers", templates, &[])?;
     user.run("plugin build powers.r1cs")?.text()?;
     user.run("plugin upload powers.wasm")?.text()?;
-    let values = json!({"values": [0, 1, 2, 121, -1, "0x1fedcba9876543210fedcba987654321"]});
+    let values =
+        json!({"values": ["0", "1", "2", "121", "-1", "0x1fedcba9876543210fedcba987654321"]});
     user.write("powers.json", values.to_string())?;
     user.prove_as_circom_does("powers", &r1cs)
 }

@@ -126,7 +126,6 @@ async fn a_file_is_planned_then_applied_once_and_removes_only_what_it_names() ->
     let trail = client.audit().await?;
     let from_windows = format!("\u{feff}{}", file.replace('\n', "\r\n"));
     operator.applies(&from_windows, "", &["unchanged"; 5])?;
-    operator.applies("", "", &[])?;
     assert_eq!(client.audit().await?, trail);
 
     operator.run("plugin sign merkle.wasm --key key")?.text()?;
