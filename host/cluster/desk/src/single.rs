@@ -31,6 +31,10 @@ impl SingleCoordinator {
         // No child is started before there is a proof to verify.
         let children = ProversConfig::new(ChildCommand::current().unwrap(), place("params"), 1);
         let mut config = aureole_coordinator::Config::new(1, place("raft"));
+        if matches!(founding, Founding::Join) {
+            // A member that joins must name an address. `NoDialer` never uses it.
+            config.consensus.address = "127.0.0.1:1".to_owned();
+        }
         config.consensus.founding = founding;
         let coordinator = Coordinator::start(
             config,

@@ -113,11 +113,7 @@ async fn a_large_blob_reaches_a_majority_and_a_damaged_copy_is_replaced() {
     let mut bytes = b"eleven byte".repeat(usize::try_from(SMALL_BLOB_BYTES_MAX / 11).unwrap());
     bytes.extend(b"and some more");
     let (digest, bytes) = (Digest::of(&bytes), Bytes::from(bytes));
-    let put = async |digest: &[u8; 32]| {
-        client(&town, 1)
-            .put(put_messages(digest, &bytes))
-            .await
-    };
+    let put = async |digest: &[u8; 32]| client(&town, 1).put(put_messages(digest, &bytes)).await;
     assert_eq!(put(&[0; 32]).await.unwrap_err().code(), Code::DataLoss);
     assert!(town.holders(&digest).await.is_empty());
     put(digest.as_bytes()).await.unwrap();

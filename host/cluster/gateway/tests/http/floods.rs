@@ -244,6 +244,8 @@ async fn requests_are_served_during_ping_and_settings_floods() {
 
 #[tokio::test]
 async fn streams_blocked_by_a_zero_window_are_limited_and_end_with_their_connection() {
+    // The first request writes the document. That can hold this test's only thread beyond the short timeouts below.
+    server().await.ask("GET", "/openapi.json").await;
     let server = server_with(hasty()).await;
     // An initial window of nothing.
     let mut asked = frame(SETTINGS, 0, 0, &[0, 4, 0, 0, 0, 0]);

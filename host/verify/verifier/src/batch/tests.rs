@@ -1,3 +1,5 @@
+//! Kept keys and batches give each file the verdict that it gets alone.
+
 #![allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
 
 use std::sync::Barrier;
