@@ -44,7 +44,7 @@ const BUILD: &str = "aureole plugin build squares.r1cs && aureole plugin check s
 /// The secret of the first member. Each further member has the next number.
 const FIRST_SECRET: u32 = 1_000_003;
 
-/// What a call's folder has. The size counts members, votes, leaves, accounts, tasks or squarings.
+/// What a call's folder has. The size counts members, proofs, leaves, accounts, tasks or squarings.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Inputs {
     None,
@@ -52,6 +52,8 @@ pub(super) enum Inputs {
     Members,
     /// The same, and `votes` with a proof of each member in the scope 7.
     Votes,
+    /// `proofs`, with a proof of `merkle` for each leaf of a tree with a depth of 32.
+    Proofs,
     /// `input.json` and `params.json` for `merkle` with a depth of 32.
     Leaves,
     /// `accounts.csv`.
@@ -80,8 +82,17 @@ impl Inputs {
                 user.call(Call::Shell(MAKE_GROUP), self, size)?;
                 user.remove_outputs()?;
                 if matches!(self, Self::Votes) {
-                    write_votes(user, &folder.join("votes"), size)?;
+                    write_proofs(user, &folder.join("votes"), &prove_votes(user, size)?)?;
                 }
+            }
+            Self::Proofs => {
+                let requests = (0..size).map(|index| {
+                    Ok(TaskRequest {
+                        params: Some(json!({"depth": 32})),
+                        ..request("merkle", leaves(size, index))?
+                    })
+                });
+                write_proofs(user, &folder.join("proofs"), &prove_all(user, requests)?)?;
             }
             Self::Leaves => {
                 write("input.json", leaves(size, size - 1).to_string())?;
@@ -129,7 +140,13 @@ pub(super) fn votes(members: u32) -> anyhow::Result<Vec<Value>> {
 /// Has the node prove a vote of each member, and returns the tasks' ids.
 pub(super) fn prove_votes(user: &User, members: u32) -> anyhow::Result<Vec<String>> {
     let requests = votes(members)?.into_iter();
-    let requests = requests.map(|input| request("member", input));
+    prove_all(user, requests.map(|input| request("member", input)))
+}
+
+fn prove_all(
+    user: &User,
+    requests: impl Iterator<Item = anyhow::Result<TaskRequest>>,
+) -> anyhow::Result<Vec<String>> {
     let tasks = user.finish(&requests.collect::<anyhow::Result<Vec<_>>>()?)?;
     for task in &tasks {
         anyhow::ensure!(task.state == TaskState::Done, "{:?}", task.error);
@@ -137,10 +154,10 @@ pub(super) fn prove_votes(user: &User, members: u32) -> anyhow::Result<Vec<Strin
     Ok(tasks.into_iter().map(|task| task.id).collect())
 }
 
-fn write_votes(user: &User, folder: &Path, members: u32) -> anyhow::Result<()> {
+fn write_proofs(user: &User, folder: &Path, tasks: &[String]) -> anyhow::Result<()> {
     fs::create_dir(folder)?;
     let client = user.node.client()?;
-    for (number, task) in prove_votes(user, members)?.iter().enumerate() {
+    for (number, task) in tasks.iter().enumerate() {
         let file = wait(client.proof_file(task))?;
         fs::write(folder.join(format!("{number}.json")), file)?;
     }

@@ -61,16 +61,16 @@ pub(super) const ROWS: &[Row] = &[
         name: "verify",
         inputs: Inputs::Votes,
         small: 1,
-        call: Shell("aureole verify votes/*"),
+        call: Shell("aureole verify votes/* --published group --expect scope=7"),
         each: &[(1, Verification(Member))],
         once: &[Key(Member)],
     },
     Row {
         name: "verify-on-node",
-        inputs: Inputs::Votes,
+        inputs: Inputs::Proofs,
         small: 1,
-        call: Shell("aureole verify votes/* --on-node --circuit member"),
-        each: &[(1, Verification(Member))],
+        call: Shell("aureole verify proofs/* --on-node"),
+        each: &[(1, Verification(Merkle))],
         once: &[Request],
     },
     Row {
@@ -79,8 +79,9 @@ pub(super) const ROWS: &[Row] = &[
         small: 1,
         call: TypeScript(
             r#"import { verify } from "aureole-verify";
+            const options = { published: read("group/published.json"), expect: { scope: 7 } };
             for (const number of numbers) {
-                const { outcome } = await verify(read(`votes/${number}.json`));
+                const { outcome } = await verify(read(`votes/${number}.json`), options);
                 if (outcome !== "verified") throw new Error(outcome);
             }"#,
         ),

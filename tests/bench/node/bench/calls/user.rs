@@ -131,6 +131,7 @@ impl User {
             .env("PATH", format!("{}:{}", home.display(), env::var("PATH")?))
             .env("PYTHONPATH", Path::new(CLIENTS).join("python"))
             .env("PYTHONPYCACHEPREFIX", home.join("cache"))
+            .env_remove("PYTHONDONTWRITEBYTECODE")
             .env("XDG_CACHE_HOME", home.join("cache"))
             .env("AUREOLE_PARAMS_DIR", params_dir()?)
             .env("AUREOLE_URL", self.node.url())
