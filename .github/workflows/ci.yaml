@@ -59,6 +59,10 @@ jobs:
         with:
           shared-key: ${{ matrix.suite == 'clippy' && 'clippy' || 'core' }}
           save-if: ${{ github.ref == 'refs/heads/main' && (matrix.suite == 'core' || matrix.suite == 'clippy') }}
+      - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
+        with:
+          node-version: 26
+          package-manager-cache: false
       - name: Let the tests install their tools with conda
         run: echo "$CONDA/condabin" >> "$GITHUB_PATH"
       # As root, because a skipped test fails the run, and some tests cut links and mount disks.

@@ -219,6 +219,10 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
         run: gh run download "$GITHUB_RUN_ID" --repo "$GITHUB_REPOSITORY" --name files --dir files
+      - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
+        with:
+          node-version: 26
+          package-manager-cache: false
       - run: tests/packages/try.sh files
         env:
           IMAGE: ${{ vars.IMAGE }}
@@ -324,7 +328,7 @@ jobs:
       - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
         if: matrix.registry == 'npm'
         with:
-          node-version: ^24.5.0
+          node-version: 26
           package-manager-cache: false
       - name: Upload
         env:

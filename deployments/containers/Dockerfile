@@ -8,7 +8,7 @@
 
 ARG BINARY=build
 
-FROM rust:1.95-slim-bookworm AS build
+FROM rust:1.100-slim-bookworm AS build
 WORKDIR /src
 COPY . .
 RUN cargo build --locked --release --package aureole-cli \

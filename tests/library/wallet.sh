@@ -88,7 +88,7 @@ wallet_table() {
 }
 
 build_modules() {
-    hash node || { echo "this bench needs Node.js 20 or later" >&2; exit 1; }
+    hash node || { echo "this bench needs Node.js 26 or later" >&2; exit 1; }
     rm -rf "$work/modules" && mkdir "$work/modules" && cd "$work/modules" || return
     cp -Rp "$root"/tests/library/{wallet,measure} . && cd wallet || return
     rustup target add wasm32-wasip1
@@ -104,8 +104,7 @@ time_modules() {
     cd "$work/modules" && rm -f ./*.log || return
     for _ in $(seq "${ROUNDS:-1}"); do
         for side in patched stock; do
-            # With fast calls of WASI, Node 20 can crash while it collects garbage.
-            node --no-turbo-fast-api-calls "$root/tests/library/wasi.mjs" $side.wasm $side warm >$side.proofs 2>>$side.log || { tail $side.log >&2; exit 1; }
+            node "$root/tests/library/wasi.mjs" $side.wasm $side warm >$side.proofs 2>>$side.log || { tail $side.log >&2; exit 1; }
         done
         grep -q ^same stock.proofs
         cmp stock.proofs patched.proofs

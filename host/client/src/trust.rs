@@ -54,6 +54,10 @@ pub(crate) fn of_machine() -> Result<ClientConfig, Error> {
 fn trusting(trusted: Vec<CertificateDer<'static>>) -> Result<ClientConfig, Error> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(trusted.iter().cloned());
+    #[expect(
+        deprecated,
+        reason = "aws-lc, which would replace ring, is a large build in C"
+    )]
     let provider = ring::default_provider();
     let verifier = Verifier {
         trusted,

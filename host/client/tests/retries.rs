@@ -277,7 +277,7 @@ async fn an_unused_connection_is_given_up_before_a_node_or_a_load_balancer_close
     let base = format!("http://{}", listener.local_addr().unwrap());
     // Each connection answers with its own number as the task's priority.
     tokio::spawn(async move {
-        for number in 1.. {
+        for number in 1..=u8::MAX {
             let (mut stream, _) = listener.accept().await.unwrap();
             let kept = task("queued").replace("connection: close\r\n", "");
             let answer = kept.replace("\"priority\":5", &format!("\"priority\":{number}"));

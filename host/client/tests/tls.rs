@@ -25,6 +25,10 @@ async fn server() -> (String, String) {
 
 /// Starts such a server with this certificate, and returns its URL.
 async fn serve(own: &Certificate, key: &KeyPair) -> String {
+    #[expect(
+        deprecated,
+        reason = "aws-lc, which would replace ring, is a large build in C"
+    )]
     let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()
         .unwrap()

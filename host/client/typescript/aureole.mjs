@@ -1,7 +1,7 @@
 /**
  * A client of an Aureole node: proofs of sandboxed halo2 circuits.
  *
- * This module needs no other package, only `fetch` and Web Crypto, as Node 20, Deno, Bun and
+ * This module needs no other package, only `fetch` and Web Crypto, as Node 26, Deno, Bun and
  * browsers have them. `aureole.d.mts` has the types. Errors are thrown as `AureoleError` with a stable code.
  *
  * The client retries only calls that are safe to repeat: reads, registrations, cancels, erasures, and submissions,

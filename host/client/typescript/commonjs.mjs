@@ -1,5 +1,5 @@
 /**
- * Writes the package's modules and declarations as CommonJS into `commonjs/`, for Jest and older releases of Node.
+ * Writes the package's modules and declarations as CommonJS into `commonjs/`, for Jest, which loads modules itself.
  * npm runs this when it packs or installs the folder. It has not installed any tool by then, so this script rewrites
  * the three forms of `import` and `export` that the package uses, and refuses any other.
  */

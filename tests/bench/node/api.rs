@@ -246,6 +246,10 @@ fn connector(node: &Node) -> anyhow::Result<TlsConnector> {
     roots.add(CertificateDer::from_pem_slice(&std::fs::read(
         node.ca_file(),
     )?)?)?;
+    #[expect(
+        deprecated,
+        reason = "aws-lc, which would replace ring, is a large build in C"
+    )]
     let settings = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()?
         .with_root_certificates(roots)

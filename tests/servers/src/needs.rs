@@ -30,7 +30,7 @@ pub enum Need {
     Registry,
     /// Prometheus and `promtool`.
     Prometheus,
-    /// Node.js 20 or later, and npm.
+    /// Node.js 26 or later, and npm.
     Node,
     /// Python with its module `venv`.
     Python,
@@ -98,7 +98,7 @@ impl Need {
             Self::Minio => "MinIO with curl",
             Self::Registry => "docker-registry with oras",
             Self::Prometheus => "Prometheus",
-            Self::Node => "Node.js 20 with npm",
+            Self::Node => "Node.js 26 with npm",
             Self::Python => "Python with venv",
             Self::OpenSsl => "OpenSSL",
             Self::Browser => "Chromium with Playwright",
@@ -218,7 +218,7 @@ impl Need {
             Self::Registry => self.folder().join("bin/oras").is_file(),
             Self::Prometheus => program.with_file_name("promtool").is_file(),
             Self::Node => {
-                let is_recent = "process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)";
+                let is_recent = "process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)";
                 on_path("npm").is_some() && succeeds(program, &["--eval", is_recent])
             }
             Self::Python => succeeds(program, &["-c", "import ensurepip, venv"]),

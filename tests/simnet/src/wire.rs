@@ -70,7 +70,7 @@ fn malformed(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::
 
 /// Sends one message.
 pub(crate) async fn say<T: Serialize>(stream: &mut TcpStream, message: &T) -> io::Result<()> {
-    let body = postcard::to_stdvec(message).map_err(malformed)?;
+    let body = postcard::to_vec(message).map_err(malformed)?;
     let length = u32::try_from(body.len()).map_err(malformed)?;
     let mut bytes = length.to_be_bytes().to_vec();
     bytes.extend_from_slice(&body);

@@ -58,7 +58,7 @@ async fn the_console_does_all_it_says_in_a_real_browser() -> anyhow::Result<()> 
         .env("AUREOLE_BROWSER_TOOLS", Need::Browser.folder())
         .stdin(Stdio::null());
     let told = tokio::task::spawn_blocking(move || story.output()).await?;
-    let told = told.context("node does not start: this test needs Node.js 20 or later")?;
+    let told = told.context("node does not start: this test needs Node.js 26 or later")?;
     let steps = String::from_utf8_lossy(&told.stdout);
     println!("{steps}");
     ensure!(
@@ -238,7 +238,7 @@ async fn the_consoles_mathematics_is_that_of_the_log() -> anyhow::Result<()> {
         .arg(&file)
         .stdin(Stdio::null());
     let told = tokio::task::spawn_blocking(move || checks.output()).await?;
-    let told = told.context("node does not start: this test needs Node.js 20 or later")?;
+    let told = told.context("node does not start: this test needs Node.js 26 or later")?;
     ensure!(
         told.status.success(),
         "{}",

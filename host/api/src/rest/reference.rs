@@ -80,9 +80,8 @@ impl FromStr for PluginRef {
 /// Reads 64 lower-case hex digits.
 fn digest(text: &str) -> Option<[u8; 32]> {
     let mut bytes = [0; 32];
-    let pairs = text.as_bytes().chunks_exact(2);
-    for (byte, pair) in bytes.iter_mut().zip(pairs) {
-        let [high, low] = pair else { return None };
+    let (pairs, _) = text.as_bytes().as_chunks();
+    for (byte, [high, low]) in bytes.iter_mut().zip(pairs) {
         *byte = (nibble(*high)? << 4) | nibble(*low)?;
     }
     Some(bytes)

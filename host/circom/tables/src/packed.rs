@@ -55,7 +55,7 @@ fn window(length: u32) -> u32 {
 }
 
 pub(crate) fn serialize(value: &impl Serialize) -> Vec<u8> {
-    postcard::to_stdvec(value).expect("a table has only lists of known length")
+    postcard::to_vec(value).expect("a table has only lists of known length")
 }
 
 pub(crate) fn deserialize<T: DeserializeOwned>(bytes: &[u8]) -> T {

@@ -23,7 +23,7 @@ const CELL: i64 = 10;
 const BIT: i64 = 64;
 
 /// The wires of a row's products. A square has its wire twice.
-pub(crate) type Group = SmallVec<[Wire; GROUP_CELLS]>;
+pub(crate) type Group = SmallVec<Wire, GROUP_CELLS>;
 
 /// Where a polynomial's terms go.
 pub(crate) struct Cover {
@@ -37,7 +37,7 @@ impl Cover {
         let terms = polynomial.terms();
         let mut groups: Vec<Group> = Vec::new();
         let mut group_of_term = vec![None; terms.len()];
-        let mut groups_of_wire = FxHashMap::<Wire, SmallVec<[usize; 2]>>::default();
+        let mut groups_of_wire = FxHashMap::<Wire, SmallVec<usize, 2>>::default();
         // The largest products have the least choice.
         let mut products = Vec::from_iter(terms.len() - polynomial.products().len()..terms.len());
         products.sort_by_key(|&term| std::cmp::Reverse(terms[term].0.wires().len()));

@@ -53,7 +53,7 @@ impl Monomial {
     }
 
     fn of(wires: impl Iterator<Item = Wire>) -> Option<Self> {
-        let mut wires = SmallVec::<[Wire; 6]>::from_iter(wires);
+        let mut wires = SmallVec::<Wire, 6>::from_iter(wires);
         wires.sort_unstable();
         match *wires {
             [] => Some(Self::One),

@@ -137,7 +137,7 @@ impl Placed {
     fn add_constraint(&mut self, polynomial: &Polynomial, coefficients: &mut Coefficients) {
         let terms = polynomial.terms();
         let cover = Cover::of(polynomial);
-        let mut terms_of_group = vec![SmallVec::<[(Monomial, u32); 8]>::new(); cover.groups.len()];
+        let mut terms_of_group = vec![SmallVec::<(Monomial, u32), 8>::new(); cover.groups.len()];
         for (group, &(monomial, coefficient)) in cover.group_of_term.iter().zip(terms) {
             if let Some(group) = *group {
                 terms_of_group[group].push((monomial, coefficients.index(coefficient)));
@@ -272,7 +272,7 @@ fn row_of_group(group: &Group, terms: &[(Monomial, u32)]) -> Row {
 /// The first fixed column that multiplies cells with exactly this monomial's wires.
 fn fixed_column(cells: &[Wire; 3], monomial: Monomial) -> usize {
     let mut free = *cells;
-    let mut factors = SmallVec::<[usize; 5]>::new();
+    let mut factors = SmallVec::<usize, 5>::new();
     for &wire in monomial.wires() {
         if let Some(cell) = free.iter().position(|&other| other == wire) {
             free[cell] = 0;

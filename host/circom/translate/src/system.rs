@@ -23,7 +23,7 @@ pub(crate) struct System {
     constraints: Vec<Polynomial>,
     costs: Vec<Option<i64>>,
     /// For each wire, the constraints in which it occurs, and perhaps some in which it once did.
-    uses: Vec<SmallVec<[Id; 4]>>,
+    uses: Vec<SmallVec<Id, 4>>,
     /// The wires up to this one are the main component's inputs and outputs. They stay, so that reports can name them.
     last_kept: Wire,
     pub(crate) circom_wires: Wire,
@@ -110,7 +110,7 @@ impl System {
     }
 
     /// The constraints in which a wire occurs, in their order.
-    pub(crate) fn users(&mut self, wire: Wire) -> SmallVec<[Id; 4]> {
+    pub(crate) fn users(&mut self, wire: Wire) -> SmallVec<Id, 4> {
         let uses = &mut self.uses[wire as usize];
         uses.sort_unstable();
         uses.dedup();

@@ -88,7 +88,7 @@ function keyOfEnvironment(process, url) {
   const files = process.getBuiltinModule?.("node:fs");
   const file = named || DEV_KEYS.find((path) => isLoopback(url) && files?.existsSync(path));
   if (!file) return undefined;
-  if (!files) throw new TypeError("reading AUREOLE_KEY_FILE needs Node 20.16 or later: set AUREOLE_KEY instead");
+  if (!files) throw new TypeError("reading AUREOLE_KEY_FILE needs Node 26 or later: set AUREOLE_KEY instead");
   // The variable's value stays out of the message: it may be the key itself, set there by mistake.
   return readText(files, file, `the key cannot be read from ${named ? "the file in AUREOLE_KEY_FILE" : file}`);
 }

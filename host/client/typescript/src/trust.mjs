@@ -31,7 +31,7 @@ export function fetchFor(base) {
   const file = base.startsWith("https:") && process?.env?.AUREOLE_CA_FILE;
   if (!file) return globalThis.fetch;
   if (!process.getBuiltinModule) {
-    throw new TypeError("AUREOLE_CA_FILE needs Node 20.16 or later: set NODE_EXTRA_CA_CERTS instead");
+    throw new TypeError("AUREOLE_CA_FILE needs Node 26 or later: set NODE_EXTRA_CA_CERTS instead");
   }
   const [files, https, streams] = ["fs", "https", "stream"].map((name) => process.getBuiltinModule(name));
   const agent = new https.Agent({ ca: authorities(files, file), keepAlive: true, timeout: 45_000 });

@@ -95,6 +95,10 @@ impl ApiCertificate {
     /// # Errors
     /// None with the algorithms of this build.
     pub fn server(self: Arc<Self>) -> Result<ServerConfig, rustls::Error> {
+        #[expect(
+            deprecated,
+            reason = "aws-lc, which would replace ring, is a large build in C"
+        )]
         let builder = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()));
         let builder = builder.with_safe_default_protocol_versions()?;
         Ok(builder.with_no_client_auth().with_cert_resolver(self))

@@ -186,6 +186,10 @@ fn roots(authorities: &[Certificate]) -> RootCertStore {
     roots
 }
 
+#[expect(
+    deprecated,
+    reason = "aws-lc, which would replace ring, is a large build in C"
+)]
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(ring::default_provider())
 }

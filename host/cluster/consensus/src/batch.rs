@@ -25,7 +25,7 @@ impl Batch {
     /// Builds a batch from commands and the result of `Command::encode` for each.
     pub(crate) fn of(commands: Vec<Command>, encoded: &[Vec<u8>]) -> Self {
         // Serializing a list of byte vectors into memory cannot fail.
-        let bytes = postcard::to_stdvec(encoded).unwrap_or_default();
+        let bytes = postcard::to_vec(encoded).unwrap_or_default();
         Self(Arc::new(Contents { commands, bytes }))
     }
 

@@ -147,6 +147,7 @@ impl Group {
     /// openraft has no message for this. But a member follows any vote higher than its own, even
     /// one in an append, and an uncommitted vote carries no lease. This does not grant the vote:
     /// only the answer to the successor's own request does, after the logs were compared.
+    #[expect(clippy::result_large_err, reason = "the error is openraft's")]
     pub(crate) async fn forget_lease(&self, hand_over: &HandOver) -> Result<(), Fatal<u64>> {
         self.await_successor(hand_over);
         let append = AppendEntriesRequest {

@@ -175,7 +175,7 @@ impl SnapshotFile {
         let path = self.dir.join(name);
         let temporary = self.dir.join(TEMPORARY);
         let meta = encoding::SnapshotMeta::from(snapshot.meta.clone());
-        let meta = postcard::to_stdvec(&meta).map_err(|error| SnapshotError::Damaged {
+        let meta = postcard::to_vec(&meta).map_err(|error| SnapshotError::Damaged {
             path: path.clone(),
             reason: error.to_string(),
         })?;

@@ -71,7 +71,6 @@ trait Service {
 ///
 /// Takes over standard input and output, the panic hook and the process's limits.
 /// The process exits from within when standard input ends.
-#[must_use]
 pub fn run(kind: Kind) -> ExitCode {
     match serve(kind) {
         Ok(()) => ExitCode::SUCCESS,

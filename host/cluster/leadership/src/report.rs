@@ -140,7 +140,7 @@ mod tests {
 
     #[track_caller]
     fn has_bytes<T: Serialize + DeserializeOwned + Debug + PartialEq>(value: &T, body: &[u8]) {
-        assert_eq!(postcard::to_stdvec(value).unwrap(), body);
+        assert_eq!(postcard::to_vec(value).unwrap(), body);
         assert_eq!(&postcard::from_bytes::<T>(body).unwrap(), value);
     }
 

@@ -197,7 +197,7 @@ impl Command {
                 max: max as u64,
             });
         }
-        let bytes = postcard::to_extend(self, vec![COMMAND_VERSION]).map_err(|error| {
+        let bytes = postcard::to_vec(&(COMMAND_VERSION, self)).map_err(|error| {
             CommandError::Malformed {
                 bytes: 0,
                 reason: error.to_string(),
@@ -322,7 +322,7 @@ impl State {
     /// Encodes the facts without the empty fields that the version from [`layout`] lacks. So
     /// members with older and newer builds compute the same digest.
     fn body(&self) -> Result<Vec<u8>, StateError> {
-        let body = postcard::to_stdvec(self.facts());
+        let body = postcard::to_vec(self.facts());
         let mut body = body.map_err(|error| StateError::Malformed {
             bytes: 0,
             reason: error.to_string(),

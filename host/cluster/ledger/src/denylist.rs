@@ -79,7 +79,7 @@ impl Denylist {
     /// Encodes the list for a file or a message: a version, a SHA-256 of the rest, and the rest.
     pub fn encode(&self) -> Vec<u8> {
         // Maps and numbers always encode.
-        let body = postcard::to_stdvec(self).unwrap_or_default();
+        let body = postcard::to_vec(self).unwrap_or_default();
         [&[VERSION][..], Digest::of(&body).as_bytes(), &body].concat()
     }
 

@@ -72,6 +72,10 @@ pub(crate) enum FetchError {
 pub(crate) fn client() -> Result<Client, reqwest::Error> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    #[expect(
+        deprecated,
+        reason = "aws-lc, which would replace ring, is a large build in C"
+    )]
     let provider = Arc::new(ring::default_provider());
     let config =
         ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();

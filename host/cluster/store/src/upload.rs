@@ -63,7 +63,6 @@ impl Upload {
     }
 
     /// All bytes in order, for a receiver that takes the blob in one call.
-    #[must_use]
     pub fn whole(&self) -> BoxStream<'static, io::Result<Bytes>> {
         match &self.source {
             Source::Memory(bytes) => stream::iter([Ok(bytes.clone())]).boxed(),

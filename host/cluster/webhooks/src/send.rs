@@ -142,6 +142,10 @@ impl Sender {
         if let Some(path) = authorities {
             add_file(&mut roots, path)?;
         }
+        #[expect(
+            deprecated,
+            reason = "aws-lc, which would replace ring, is a large build in C"
+        )]
         let config = ClientConfig::builder()
             .with_root_certificates(roots)
             .with_no_client_auth();

@@ -48,6 +48,7 @@ impl Budget {
     /// `wanted` gets the bytes that are left, and returns how many of them it takes.
     pub(crate) fn reserve(&self, wanted: impl Fn(u64) -> u64) -> Reservation {
         let mut bytes = 0;
+        #[allow(deprecated, reason = "Rust 1.88 lacks `try_update`")]
         let _ = self.reserved.fetch_update(Relaxed, Relaxed, |reserved| {
             bytes = wanted(self.limit().saturating_sub(reserved));
             Some(reserved + bytes)

@@ -264,8 +264,6 @@ fn build_peers(workspace: &Path) -> anyhow::Result<()> {
     cargo.args([
         "build",
         "--release",
-        // `voting-circuits` asks for a newer Rust than it needs.
-        "--ignore-rust-version",
         "--manifest-path",
         "tests/bench/peers/Cargo.toml",
     ]);

@@ -11,9 +11,9 @@ const PYPI: [&str; 2] = ["ruff==0.17.8", "mypy==2.5.0"];
 
 /// The linters, then the packages whose types the scripts use.
 const NPM: [&str; 6] = [
-    "@biomejs/biome@2.6.11",
+    "@biomejs/biome@2.6.13",
     tools::TYPESCRIPT,
-    "@types/node@20.19.0",
+    "@types/node@26.6.13",
     "@noble/curves@1.9.8",
     tools::SOLC,
     tools::VIEM,

@@ -217,11 +217,10 @@ impl<'r, R: TileReader> Log<'r, R> {
 fn levels_over(hashes: Vec<Hash>) -> Vec<Vec<Hash>> {
     let mut levels = vec![hashes];
     while let Some(below) = levels.last().filter(|below| below.len() > 1) {
-        let pairs = below.chunks_exact(2).filter_map(|pair| match pair {
-            [left, right] => Some(Hash::of_node(left, right)),
-            _ => None,
-        });
-        let above = pairs.collect();
+        let pairs = below.as_chunks().0.iter();
+        let above = pairs
+            .map(|[left, right]| Hash::of_node(left, right))
+            .collect();
         levels.push(above);
     }
     levels
@@ -241,9 +240,10 @@ pub(crate) fn read_hashes<R: TileReader>(
             expected: expected as u64,
         });
     }
-    Ok(bytes
-        .chunks_exact(HASH_BYTES)
-        .filter_map(Hash::from_slice)
+    let (hashes, _) = bytes.as_chunks::<HASH_BYTES>();
+    Ok(hashes
+        .iter()
+        .filter_map(|hash| Hash::from_slice(hash))
         .take(usize::from(tile.width()))
         .collect())
 }

@@ -196,7 +196,7 @@ impl<F: Field> Context<'_, F> {
             let part = Vec::from_iter((0..leaves.len()).filter(|it| leaves[*it].is_in(&pointer)));
             let values = classes
                 .iter()
-                .map(|it| Some(survey.own.values[*it]).filter(|_| *it != CONSTANT));
+                .map(|&class| (class != CONSTANT).then_some(survey.own.values[class]));
             let is_direct = part
                 .iter()
                 .map(|it| survey.numbers[*it].map(Some))

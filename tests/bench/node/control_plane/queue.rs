@@ -169,7 +169,7 @@ async fn fill(group: &Group, clients: u32, tasks: u32) -> anyhow::Result<()> {
         filling.spawn(async move {
             let take = |left: u32| left.checked_sub(1);
             while left
-                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, take)
+                .try_update(Ordering::Relaxed, Ordering::Relaxed, take)
                 .is_ok()
             {
                 client.step(Step::Submit, fresh()?).await?;

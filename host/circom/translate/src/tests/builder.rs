@@ -6,7 +6,7 @@ use aureole_bn254::Fr;
 use aureole_circom_check::R1cs;
 use aureole_ir::Field;
 use ff::{Field as _, FromUniformBytes as _, PrimeField as _};
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 /// A linear combination. Wire 0 is the constant one.

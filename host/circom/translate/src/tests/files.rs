@@ -3,7 +3,7 @@
 use aureole_circom_check::{R1cs, R1csError};
 use aureole_circom_tables::Input;
 use aureole_ir::Field;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use super::{Builder, Lowered};

@@ -11,7 +11,7 @@ use openraft::raft::{AppendEntriesRequest, SnapshotResponse};
 use openraft::{
     AnyError, DefensiveError, EntryPayload, ErrorSubject, ErrorVerb, StorageIOError, Violation,
 };
-use postcard::{from_bytes, to_stdvec};
+use postcard::{from_bytes, to_vec};
 use serde::de::DeserializeOwned;
 
 use super::*;
@@ -84,10 +84,10 @@ where
     Theirs: From<Ours> + Serialize,
 {
     let bytes = parts.concat();
-    assert_eq!(to_stdvec(&theirs).unwrap(), bytes);
-    assert_eq!(to_stdvec(&Ours::from(theirs)).unwrap(), bytes);
+    assert_eq!(to_vec(&theirs).unwrap(), bytes);
+    assert_eq!(to_vec(&Ours::from(theirs)).unwrap(), bytes);
     let read = Theirs::from(from_bytes::<Ours>(&bytes).unwrap());
-    assert_eq!(to_stdvec(&read).unwrap(), bytes);
+    assert_eq!(to_vec(&read).unwrap(), bytes);
 }
 
 #[test]
@@ -143,7 +143,7 @@ fn the_messages_of_snapshots_hand_overs_and_reads_keep_their_bytes() {
         [VERSION, VOTE, &meta_bytes(), &[6]].concat()
     );
     // The answer to a snapshot is only a vote.
-    assert_eq!(to_stdvec(&SnapshotResponse::new(vote())).unwrap(), VOTE);
+    assert_eq!(to_vec(&SnapshotResponse::new(vote())).unwrap(), VOTE);
     let hand_over = HandOver {
         vote: vote().into(),
         successor: 6,
@@ -207,7 +207,7 @@ fn every_storage_error_that_openraft_encodes_is_read() {
 
 #[test]
 fn the_entries_of_the_log_keep_their_bytes() {
-    assert_eq!(to_stdvec(&membership()).unwrap(), MEMBERSHIP);
+    assert_eq!(to_vec(&membership()).unwrap(), MEMBERSHIP);
     let commands = [
         &[0x12, 0x96, 0x7c, 0x08, 0xf5, 0x6e, 0x7c, 0xb0],
         POSITION,

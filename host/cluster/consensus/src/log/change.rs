@@ -36,7 +36,7 @@ impl Serialize for RawBytes<'_> {
 
 impl<'a> Change<'a> {
     pub(super) fn encode(&self) -> Result<Vec<u8>, LogError> {
-        postcard::to_stdvec(self).map_err(|error| LogError::Encode {
+        postcard::to_vec(self).map_err(|error| LogError::Encode {
             reason: error.to_string(),
         })
     }

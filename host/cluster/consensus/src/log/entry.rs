@@ -34,26 +34,24 @@ pub(super) fn checksum(bytes: &[u8]) -> [u8; CHECKSUM_BYTES] {
 
 /// Encodes an entry; returns it with its position.
 pub(crate) fn encode_entry(entry: &Entry) -> Result<(u64, Vec<u8>), LogError> {
-    let failed = |error: postcard::Error| LogError::Encode {
-        reason: error.to_string(),
+    let (kind, content) = match &entry.payload {
+        EntryPayload::Blank => (BLANK, &[][..]),
+        EntryPayload::Normal(batch) => (COMMANDS, batch.bytes()),
+        EntryPayload::Membership(_) => (MEMBERSHIP, &[][..]),
     };
-    let begin = |kind: u32, content: usize| {
-        let mut bytes = Vec::with_capacity(CHECKSUM_BYTES + HEAD_BYTES_MAX + content);
-        bytes.resize(CHECKSUM_BYTES, 0);
-        postcard::to_extend(&(LogId::from(entry.log_id), kind), bytes).map_err(failed)
-    };
-    let bytes = match &entry.payload {
-        EntryPayload::Blank => begin(BLANK, 0)?,
-        EntryPayload::Normal(batch) => {
-            let mut bytes = begin(COMMANDS, batch.bytes().len())?;
-            bytes.extend_from_slice(batch.bytes());
-            bytes
-        }
+    let mut bytes = Vec::with_capacity(CHECKSUM_BYTES + HEAD_BYTES_MAX + content.len());
+    bytes.resize(CHECKSUM_BYTES, 0);
+    let head = (LogId::from(entry.log_id), kind);
+    let written = match &entry.payload {
         EntryPayload::Membership(membership) => {
-            postcard::to_extend(&Membership::from(membership), begin(MEMBERSHIP, 0)?)
-                .map_err(failed)?
+            postcard::to_extend(&(head, Membership::from(membership)), &mut bytes)
         }
+        _ => postcard::to_extend(&head, &mut bytes),
     };
+    written.map_err(|error| LogError::Encode {
+        reason: error.to_string(),
+    })?;
+    bytes.extend_from_slice(content);
     Ok((entry.log_id.index, sealed(bytes)))
 }
 
@@ -103,8 +101,10 @@ pub(crate) fn decode_entry(index: u64, bytes: &[u8]) -> Result<Entry, LogError> 
 /// An entry as a newer build would write it: undamaged, with a command of a future version.
 #[cfg(test)]
 pub(crate) fn newer_for_tests(log_id: raft::LogId) -> (u64, Vec<u8>) {
-    let bytes = postcard::to_extend(&(LogId::from(log_id), COMMANDS), vec![0; CHECKSUM_BYTES]);
     let newer = vec![vec![u8::MAX, 1, 2, 3]];
-    let bytes = bytes.and_then(|bytes| postcard::to_extend(&newer, bytes));
-    (log_id.index, sealed(bytes.unwrap_or_default()))
+    let body = postcard::to_vec(&(LogId::from(log_id), COMMANDS, newer)).unwrap_or_default();
+    (
+        log_id.index,
+        sealed([vec![0; CHECKSUM_BYTES], body].concat()),
+    )
 }

@@ -51,13 +51,13 @@ fn a_record_is_cut_into_sectors_and_read_back() {
         let count = usize::try_from(sectors_for(length)).unwrap();
         assert_eq!(sectors.len(), count * SECTOR_BYTES);
         let mut back = Vec::new();
-        for (at, sector) in sectors.chunks_exact(SECTOR_BYTES).enumerate() {
+        for (at, sector) in sectors.as_chunks::<SECTOR_BYTES>().0.iter().enumerate() {
             let Sector::Part {
                 record: 7,
                 number,
                 length: said,
                 content,
-            } = Sector::of(sector.try_into().unwrap())
+            } = Sector::of(sector)
             else {
                 panic!("sector {at}");
             };

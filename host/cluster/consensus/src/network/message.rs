@@ -75,7 +75,7 @@ pub(crate) struct ReadIndex {
 }
 
 pub(crate) fn encode<T: Serialize>(message: &T) -> Result<Vec<u8>, MessageError> {
-    postcard::to_extend(message, vec![VERSION]).map_err(|error| MessageError::Malformed {
+    postcard::to_vec(&(VERSION, message)).map_err(|error| MessageError::Malformed {
         bytes: 0,
         reason: error.to_string(),
     })

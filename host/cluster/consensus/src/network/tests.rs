@@ -163,6 +163,7 @@ impl Connection {
     }
 
     /// Sends an append, with or without the entry that follows `previous`.
+    #[expect(clippy::result_large_err, reason = "the error is openraft's")]
     async fn append(
         &mut self,
         previous: Option<u64>,

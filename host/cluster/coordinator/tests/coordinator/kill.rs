@@ -57,7 +57,7 @@ fn child_that_submits_until_it_is_killed() {
         let submitters = (0..4_u64).map(|lane| {
             let coordinator = coordinator.clone();
             async move {
-                for number in 0_u64.. {
+                for number in 0..u64::MAX {
                     let seed = format!("{start} {lane} {number}");
                     let bytes = Digest::of(seed.as_bytes());
                     let task = TaskId::from_slice(&bytes.as_bytes()[..16]).unwrap();

@@ -149,7 +149,7 @@ impl ReceivedFrames {
             RESET if number(payload) == REFUSED => self.refused += 1,
             // With its flag it says that ours were read.
             SETTINGS if flags == 0 => {
-                let each = payload.chunks_exact(6).map(|setting| {
+                let each = payload.as_chunks::<6>().0.iter().map(|setting| {
                     let name = u16::from_be_bytes([setting[0], setting[1]]);
                     (name, number(&setting[2..]))
                 });

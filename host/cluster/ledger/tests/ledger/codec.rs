@@ -234,7 +234,7 @@ const LEVELS: usize = LEVEL as usize + 1;
 fn has_variants<T: DeserializeOwned>(by_level: [usize; LEVELS]) {
     let is_known = |number: &u8| {
         let read = postcard::from_bytes::<T>(&[*number]);
-        !matches!(read, Err(postcard::Error::SerdeDeCustom))
+        !matches!(read, Err(postcard::DeserializerError::Custom(_)))
     };
     let found = (0..127).take_while(is_known).count();
     let name = type_name::<T>();

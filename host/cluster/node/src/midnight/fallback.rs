@@ -26,6 +26,10 @@ impl HttpFallback {
     pub(crate) fn new(url: &str) -> io::Result<Self> {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+        #[expect(
+            deprecated,
+            reason = "aws-lc, which would replace ring, is a large build in C"
+        )]
         let tls = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
             .with_safe_default_protocol_versions()
             .map_err(io::Error::other)?;

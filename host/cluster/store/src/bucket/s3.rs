@@ -57,6 +57,10 @@ impl S3 {
             "depot.s3.url must be s3://BUCKET/PREFIX, of letters, digits, `-`, `_`, `.` and `/`",
         )?;
         // reqwest takes the process's provider. An error means that one is installed already.
+        #[expect(
+            deprecated,
+            reason = "aws-lc, which would replace ring, is a large build in C"
+        )]
         let _ = ring::default_provider().install_default();
         let mut builder = AmazonS3Builder::from_env()
             .with_client_options(client_options())

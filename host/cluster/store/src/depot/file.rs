@@ -47,7 +47,6 @@ impl BlobFile {
     }
 
     /// All parts in order.
-    #[must_use]
     pub fn parts(&self) -> BoxStream<'static, io::Result<Bytes>> {
         let file = self.clone();
         let read = move |index: u64| {

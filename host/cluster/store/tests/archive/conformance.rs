@@ -239,8 +239,8 @@ async fn each_filter_gives_what_a_search_by_hand_gives(database: Database) {
             plugin: text("merkle").filter(|_| chosen(3)),
             circuit: text("cir_4").filter(|_| chosen(4)),
             code: text("witness.unsatisfied").filter(|_| chosen(5)),
-            since_ms: Some(1_004).filter(|_| chosen(6)),
-            until_ms: Some(1_025).filter(|_| chosen(7)),
+            since_ms: chosen(6).then_some(1_004),
+            until_ms: chosen(7).then_some(1_025),
             ..limit(50)
         };
         let mut expected = numbered((0..60).rev());

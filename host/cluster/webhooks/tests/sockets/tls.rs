@@ -24,6 +24,10 @@ async fn receiver(name: &str) -> (SocketAddr, tempfile::NamedTempFile) {
     let key = KeyPair::generate().unwrap();
     let certificate = CertificateParams::new(vec![name.to_owned()]).unwrap();
     let certificate = certificate.signed_by(&key, &issuer).unwrap();
+    #[expect(
+        deprecated,
+        reason = "aws-lc, which would replace ring, is a large build in C"
+    )]
     let config = ServerConfig::builder()
         .with_no_client_auth()
         .with_single_cert(

@@ -313,7 +313,7 @@ impl Spec {
         for left in (1..places.len()).rev() {
             places.swap(left, dice.below(left + 1));
         }
-        for group in places.chunks_exact(3) {
+        for group in places.as_chunks::<3>().0 {
             match dice.below(6) {
                 0 => {
                     let value = self.cells[&group[0]];

@@ -26,6 +26,10 @@ pub(super) trait Lift: Sized {
     fn lift(bytes: &[u8], memory: &mut Memory<'_>) -> Result<Self, Error>;
 
     fn lift_all(bytes: Vec<u8>, memory: &mut Memory<'_>) -> Result<Vec<Self>, Error> {
+        #[expect(
+            clippy::chunks_exact_to_as_chunks,
+            reason = "the size depends on `Self`"
+        )]
         let items = bytes.chunks_exact(Self::LAYOUT.size);
         items.map(|item| Self::lift(item, memory)).collect()
     }

@@ -119,7 +119,14 @@ impl ReferenceTiles {
         let mut levels = vec![leaves.iter().map(Leaf::hash).collect::<Vec<_>>()];
         while levels.last().unwrap().len() >= 256 {
             let below = levels.last().unwrap();
-            levels.push(below.chunks_exact(256).map(rfc::root).collect());
+            levels.push(
+                below
+                    .as_chunks::<256>()
+                    .0
+                    .iter()
+                    .map(|tile| rfc::root(tile))
+                    .collect(),
+            );
         }
         Self {
             levels,

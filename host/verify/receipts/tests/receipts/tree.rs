@@ -20,7 +20,7 @@ fn a_stored_tree_continues_as_if_it_had_not_been_stored() {
     for size in 0..leaves.len() {
         let here = tree(&leaves[..size]);
         let json: Tree = serde_json::from_str(&serde_json::to_string(&here).unwrap()).unwrap();
-        let mut compact: Tree = postcard::from_bytes(&postcard::to_stdvec(&here).unwrap()).unwrap();
+        let mut compact: Tree = postcard::from_bytes(&postcard::to_vec(&here).unwrap()).unwrap();
         assert_eq!(json, here);
         assert_eq!(compact, here);
         assert_eq!(compact.append(leaves[size]), Ok(size as u64));
@@ -37,7 +37,7 @@ fn stored(size: u64, peaks: u32) -> Result<Tree, serde_json::Error> {
 #[test]
 fn the_largest_stored_tree_is_under_two_kilobytes() {
     let largest = stored(LEAVES_MAX - 1, 48).unwrap();
-    assert!(postcard::to_stdvec(&largest).unwrap().len() < 1600);
+    assert!(postcard::to_vec(&largest).unwrap().len() < 1600);
 }
 
 #[test]
