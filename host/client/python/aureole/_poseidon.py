@@ -85,15 +85,15 @@ def _grain(bits: int, partial_rounds: int) -> Iterator[int]:
     """Numbers of so many bits from the Grain LFSR, whose seed describes the hash."""
     seed = f"010000{bits:012b}{WIDTH:012b}{FULL_ROUNDS:010b}{partial_rounds:010b}" + "1" * 30
     # The first 160 bits are dropped. Of each later pair, the first bit says whether the second counts.
-    stream = itertools.islice(_shift_register(int(seed[::-1], 2)), 160, None)
-    kept = (str(bit) for is_kept, bit in zip(stream, stream) if is_kept)
+    stream = itertools.islice(itertools.chain.from_iterable(_shift_register(int(seed[::-1], 2))), 160, None)
+    kept = (bit for is_kept, bit in zip(stream, stream) if is_kept == "1")
     while True:
         yield int("".join(itertools.islice(kept, bits)), 2)
 
 
-def _shift_register(state: int) -> Iterator[int]:
-    """The state has 80 bits, of which the lowest is the oldest."""
+def _shift_register(state: int) -> Iterator[str]:
+    """The state has 80 bits, of which the lowest is the oldest. No tap reads the newest 17, so a step makes 16 bits."""
     while True:
-        bit = (state ^ state >> 13 ^ state >> 23 ^ state >> 38 ^ state >> 51 ^ state >> 62) & 1
-        state = state >> 1 | bit << 79
-        yield bit
+        bits = (state ^ state >> 13 ^ state >> 23 ^ state >> 38 ^ state >> 51 ^ state >> 62) & 0xFFFF
+        state = state >> 16 | bits << 64
+        yield f"{bits:016b}"[::-1]
