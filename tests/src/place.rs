@@ -21,8 +21,12 @@ const K_RANGE: std::ops::RangeInclusive<u32> = 4..=14;
 fn profile_dir() -> anyhow::Result<PathBuf> {
     let test = std::env::current_exe().context("the test does not know its own path")?;
     let mut folder = test.parent().context("the test stands in no folder")?;
-    if folder.ends_with("deps") {
-        folder = folder.parent().context("deps stands in no folder")?;
+    // Cargo keeps a test's program in `build/PACKAGE/HASH/out` below that folder.
+    if folder.ends_with("out") {
+        folder = folder
+            .ancestors()
+            .nth(4)
+            .context("cargo has a new layout")?;
     }
     Ok(folder.to_owned())
 }

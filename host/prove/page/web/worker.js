@@ -10,6 +10,7 @@
 
 (() => {
   const node = typeof globalThis.process?.getBuiltinModule === "function" ? globalThis.process : undefined;
+  /** @type {EventTarget & { postMessage(message: unknown): void }} */
   const port = node?.getBuiltinModule("node:worker_threads").parentPort ?? self;
   const text = (/** @type {Uint8Array} */ bytes) => new TextDecoder().decode(bytes);
   const encode = (/** @type {Part} */ part) => (typeof part === "object" ? part : new TextEncoder().encode(`${part}`));
@@ -264,8 +265,8 @@
     thread: (module, memory, id, argument) => link(module, { memory, ...wasi(memory) }).wasi_thread_start(id, argument),
   };
 
-  /** @type {EventTarget} */ (port).addEventListener("messageerror", () => port.postMessage({ crash: "messageerror" }));
-  /** @type {EventTarget} */ (port).addEventListener("message", async (event) => {
+  port.addEventListener("messageerror", () => port.postMessage({ crash: "messageerror" }));
+  port.addEventListener("message", async (event) => {
     const [verb, ...rest] = /** @type {MessageEvent<[keyof typeof verbs, ...unknown[]]>} */ (event).data;
     try {
       port.postMessage({ value: await Reflect.apply(verbs[verb], verbs, rest) });

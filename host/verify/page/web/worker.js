@@ -124,8 +124,9 @@ async function run({ packed, recipient, files }) {
   return { ...JSON.parse(written[1]), reusable: memory.buffer.byteLength <= KEPT_BYTES_MAX };
 }
 
+/** @type {EventTarget & { postMessage(message: unknown): void }} */
 const port = globalThis.process?.getBuiltinModule?.("node:worker_threads").parentPort ?? self;
-/** @type {EventTarget} */ (port).addEventListener("message", async (event) => {
+port.addEventListener("message", async (event) => {
   const job = /** @type {MessageEvent<Job>} */ (event).data;
   port.postMessage(await run(job).catch((error) => ({ error: `the verifier could not start: ${error}` })));
 });
