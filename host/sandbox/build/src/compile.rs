@@ -161,10 +161,10 @@ impl Workspace {
             return Ok(());
         }
         let mut cargo = self.cargo();
+        // With `--target-dir`, cargo cleans only a folder that it has created itself, and our lock creates this one.
         cargo
             .args(["clean", "--quiet", "--release", "--target", self.target()])
-            .arg("--target-dir")
-            .arg(target_dir);
+            .env("CARGO_TARGET_DIR", target_dir);
         if locked == Locked::Yes {
             cargo.arg("--locked");
         }
