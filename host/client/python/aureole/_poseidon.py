@@ -92,7 +92,7 @@ def _grain(bits: int, partial_rounds: int) -> Iterator[int]:
 
 
 def _shift_register(state: int) -> Iterator[str]:
-    """The state has 80 bits, of which the lowest is the oldest. No tap reads the newest 17, so a step makes 16 bits."""
+    """The state has 80 bits, and the lowest is the oldest. No tap reads the newest 17, so a step makes 16."""
     while True:
         bits = (state ^ state >> 13 ^ state >> 23 ^ state >> 38 ^ state >> 51 ^ state >> 62) & 0xFFFF
         state = state >> 16 | bits << 64
