@@ -87,14 +87,11 @@ async fn parameters_outside_their_schema_never_reach_the_plugin() -> anyhow::Res
 async fn a_check_against_a_costly_schema_ends_at_its_limit_and_the_next_one_works()
 -> anyhow::Result<()> {
     let node = node().await?;
-    // Each level tries the next one twice, so a value that is no integer takes 2^40 steps.
-    let levels = (0..40).map(|level| {
-        let next = json!({"$ref": format!("#/$defs/d{}", level + 1)});
-        (format!("d{level}"), json!({"anyOf": [next, next]}))
-    });
-    let mut levels = serde_json::Map::from_iter(levels);
-    levels.insert("d40".to_owned(), json!({"type": "integer"}));
-    let schema = json!({"$ref": "#/$defs/d0", "$defs": levels}).to_string();
+    // Each character of a text of bits keeps thousands of this pattern's states busy, and each copy tries it again.
+    let mut forms = vec![json!({"type": "string", "pattern": "1[01]{2000}2"}); 300];
+    forms.push(json!({"type": "integer"}));
+    let schema = json!({"anyOf": forms}).to_string();
+    let bits = String::from_iter((0..1000).map(|number| format!("{number:b}")));
     let mut plugin = Constant::new("costly", multiply().0, multiply().1);
     plugin.params_schema.clone_from(&schema);
     plugin.input_schema = schema;
@@ -104,18 +101,18 @@ async fn a_check_against_a_costly_schema_ends_at_its_limit_and_the_next_one_work
     for (route, body, code) in [
         (
             "tasks",
-            json!({"plugin": "costly", "input": "a"}),
+            json!({"plugin": "costly", "input": bits}),
             "input.schema",
         ),
         (
             "tasks:together",
-            json!({"plugin": "costly", "params": 1, "inputs": [1, "a"]}),
+            json!({"plugin": "costly", "params": 1, "inputs": [1, bits]}),
             "input.schema",
         ),
-        (&check, json!({"input": "a"}), "input.schema"),
+        (&check, json!({"input": bits}), "input.schema"),
         (
             "circuits",
-            json!({"plugin": "costly", "params": "a"}),
+            json!({"plugin": "costly", "params": bits}),
             "params.schema",
         ),
     ] {
