@@ -27,14 +27,23 @@ fn compare(left: &[u8], right: &[u8]) -> i32 {
     reason = "the compiler calls it by this name, with pointers"
 )]
 #[unsafe(no_mangle)]
-unsafe extern "C" fn memcmp(left: *const u8, right: *const u8, length: usize) -> i32 {
+unsafe extern "C" fn memcmp(
+    left: *const std::ffi::c_void,
+    right: *const std::ffi::c_void,
+    length: usize,
+) -> i32 {
     use std::slice::from_raw_parts;
 
     if length == 0 {
         return 0;
     }
     // SAFETY: the caller promises it, and a pointer to at least one byte is not null.
-    unsafe { compare(from_raw_parts(left, length), from_raw_parts(right, length)) }
+    unsafe {
+        compare(
+            from_raw_parts(left.cast(), length),
+            from_raw_parts(right.cast(), length),
+        )
+    }
 }
 
 #[cfg(test)]
