@@ -47,14 +47,14 @@ async fn a_new_plugin_ends_in_a_contract_that_accepts_its_proof_and_reverts_othe
 }
 
 #[test]
-fn a_proof_for_ethereum_wants_the_flag_and_a_good_input() -> anyhow::Result<()> {
+fn a_proof_for_ethereum_needs_a_good_input_but_no_flag() -> anyhow::Result<()> {
     let author = Author::new(None)?;
     let sdk = checkout()?.display().to_string();
     let new = ["plugin", "new", "votes", "--for", "evm", "--sdk", &sdk];
     author.run(&new)?.text()?;
     author.write("input.json", r#"{"factors": [3, 5, 7]}"#)?;
     let native = author.run(&["plugin", "prove", "votes", "--input", "input.json"])?;
-    assert!(native.stderr.contains("--for evm"), "{}", native.stderr);
+    assert_eq!(native.code, Some(0), "{}", native.stderr);
 
     author.write("wrong.json", r#"{"factors": [3, 5]}"#)?;
     let wrong = [

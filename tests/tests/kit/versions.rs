@@ -72,6 +72,7 @@ async fn other_bytes_under_a_published_version_are_refused() -> anyhow::Result<(
         "{}",
         refused.stderr
     );
-    assert!(refused.stderr.contains("Cargo.toml"), "{}", refused.stderr);
+    let cure = "Raise the version";
+    assert!(refused.stderr.contains(cure), "{}", refused.stderr);
     Ok(())
 }
