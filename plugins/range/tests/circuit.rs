@@ -9,8 +9,9 @@
     reason = "a test that cannot set up should stop at once"
 )]
 
-use aureole_audit::audit;
+use aureole_audit::{audit, freedom};
 use aureole_range::{Opening, Range, RangeCircuit, commitment};
+use aureole_sdk::native;
 use halo2_proofs::dev::{MockProver, VerifyFailure};
 use pasta_curves::Fp;
 
@@ -143,12 +144,22 @@ fn another_commitment_fails_where_it_is_bound() {
 
 #[test]
 fn the_search_finds_no_missing_constraint() {
-    let input = r#"{"value": 19, "lo": 19, "hi": 20, "blinding": "123456789"}"#;
-    audit::<Range>(r#"{"bits": 1}"#, input).unwrap();
     let example = include_str!("../src/example.json");
     for params in [r#"{"bits": 7}"#, r#"{"bits": 8}"#] {
         audit::<Range>(params, example).unwrap();
     }
+}
+
+/// The search would take a difference of one bit for the unread result of a check, so this counts free values.
+#[test]
+fn one_bit_leaves_no_more_free_than_eight() {
+    let input = r#"{"value": 19, "lo": 19, "hi": 20, "blinding": "123456789"}"#;
+    let directions = |params| {
+        let circuit = native::circuit::<Range>(params).unwrap();
+        let witness = native::witness::<Range>(params, input).unwrap();
+        freedom(&circuit, &witness).unwrap().directions
+    };
+    assert_eq!(directions(r#"{"bits": 1}"#), directions(r#"{"bits": 8}"#));
 }
 
 #[test]
