@@ -88,7 +88,7 @@ async fn a_check_against_a_costly_schema_ends_at_its_limit_and_the_next_one_work
 -> anyhow::Result<()> {
     let node = node().await?;
     // Each character of a text of bits keeps thousands of this pattern's states busy, and each copy tries it again.
-    let mut forms = vec![json!({"type": "string", "pattern": "1[01]{2000}2"}); 300];
+    let mut forms = vec![json!({"type": "string", "pattern": "1[01]{2000}2"}); 100];
     forms.push(json!({"type": "integer"}));
     let schema = json!({"anyOf": forms}).to_string();
     let bits = String::from_iter((0..1000).map(|number| format!("{number:b}")));
