@@ -136,9 +136,12 @@ impl Workspace {
         let resolve =
             || resolve_from(&seed).or_else(|_| resolve_from(&seed.without(UNLOCKED_AT_A_CONFLICT)));
         let graph = resolve()?;
-        let halo2 = verifying_halo2(&graph, package, is_kzg)?;
+        let mut halo2 = verifying_halo2(&graph, package, is_kzg)?;
         let is_wrapped = halo2.family != Family::Zcash;
         sources::add_verifier(&folder, is_wrapped, is_kzg)?;
+        halo2
+            .replacements
+            .extend(with_threads(&graph).filter(|_| is_wrapped));
         fit::give_halo2(&folder.join(sources::SDK_FOLDER), &halo2)?;
         let differences = differences(&crates, &resolve()?, &folder)?;
 
@@ -268,6 +271,24 @@ fn verifying_halo2(
         Some(halo2) => return Ok(halo2),
     };
     Err(Error::NoVerifier { reason })
+}
+
+/// The SDK's own `halo2_proofs` with `multicore`, if a fork has turned on the threads of maybe-rayon. It shares that
+/// crate, and then does not compile without the feature. The wrapper asks for it in a table that the copy leaves out.
+fn with_threads(graph: &Metadata) -> Option<(&'static str, String)> {
+    let node = |name: &str| graph::nodes(graph).find(|it| graph[&it.id].name.as_str() == name);
+    node("maybe-rayon")?
+        .features
+        .iter()
+        .find(|it| it.as_str() == "threads")?;
+    let own = node("aureole-sdk")?
+        .deps
+        .iter()
+        .find(|it| it.name == "halo2_proofs")?;
+    Some((
+        "halo2_proofs",
+        fork::dependency(&graph[&own.pkg], &["multicore"]),
+    ))
 }
 
 /// The packages that the program in `folder` has in another version than the ported crates.
