@@ -137,13 +137,13 @@ fn book(workspace: &Path) -> anyhow::Result<()> {
     shell::run(shell::command(program, workspace).args(["build", "docs"]))
 }
 
-/// Nothing is linked, so build scripts get a compiler for C that does nothing, and need no SDK of Apple's.
+/// Nothing is linked, so build scripts get compilers that do nothing, and need no SDK of Apple's.
 fn for_macos(workspace: &Path) -> anyhow::Result<()> {
     const TARGET: &str = "aarch64-apple-darwin";
     shell::step("checking Rust for macOS");
     tools::rust_target(workspace, TARGET)?;
     let mut check = shell::cargo(workspace);
-    check.envs(["CC", "AR"].map(|tool| (format!("{tool}_{TARGET}"), "true")));
+    check.envs(["CC", "CXX", "AR"].map(|tool| (format!("{tool}_{TARGET}"), "true")));
     shell::run(check.args(["check", "--workspace", "--all-targets", "--target", TARGET]))
 }
 
