@@ -1,11 +1,14 @@
 //! A column of field elements: the values of a polynomial, or its coefficients.
 
+mod resident;
 mod scan;
 
-use std::fmt;
+use std::{borrow::Cow, fmt};
 
+pub(crate) use self::resident::Resident;
 use crate::{
     Arithmetic, Field, Integer, Wiped,
+    device::{Formula, Value},
     field::{bit_length, bits_from},
     jobs,
     lanes::{AnyVector, LANES, Lanes, Packed, Row, Slice, SliceMut, Vectors, each_lane},
@@ -25,7 +28,9 @@ fn light_job(vectors: usize) -> usize {
 #[derive(Clone)]
 pub struct Column<F> {
     pub(crate) lanes: Lanes<F>,
+    /// Empty if the rows are on a device.
     pub(crate) vectors: Vectors,
+    pub(crate) resident: Option<Resident>,
 }
 
 impl<F: Field> Column<F> {
@@ -35,15 +40,32 @@ impl<F: Field> Column<F> {
     /// Bytes that one element takes in an arithmetic.
     #[must_use]
     pub fn element_bytes(arithmetic: Arithmetic) -> usize {
+        if arithmetic.is_on_device::<F>() {
+            return size_of::<Integer>();
+        }
         Lanes::<F>::new(arithmetic).height() * size_of::<Row>() / LANES
     }
 
     /// So many zeros.
     #[must_use]
     pub fn zeros(arithmetic: Arithmetic, rows: usize) -> Self {
+        if let Some(device) = arithmetic.device_for::<F>() {
+            return Self::of_resident(arithmetic, Resident::zeros(device, rows));
+        }
         let (lanes, count) = (Lanes::new(arithmetic), rows / LANES);
-        let vectors = Vectors::zeros(lanes, count, light_job(count));
-        Self { lanes, vectors }
+        Self {
+            lanes,
+            vectors: Vectors::zeros(lanes, count, light_job(count)),
+            resident: None,
+        }
+    }
+
+    /// A column whose rows are all overwritten next. A device then need not clear it.
+    pub(crate) fn unwritten(arithmetic: Arithmetic, rows: usize) -> Self {
+        match arithmetic.device_for::<F>() {
+            Some(device) => Self::of_resident(arithmetic, Resident::unwritten(device, rows)),
+            None => Self::zeros(arithmetic, rows),
+        }
     }
 
     /// `write` gets each index with its vector, which has zeros.
@@ -52,7 +74,7 @@ impl<F: Field> Column<F> {
         rows: usize,
         write: impl Fn(usize, &mut [Row]) + Sync,
     ) -> Self {
-        let mut column = Self::zeros(lanes.arithmetic, rows);
+        let mut column = Self::zeros(lanes.arithmetic(), rows);
         column.change(JOB, &|start, mut vectors| {
             for (index, vector) in (start..).zip(vectors.iter_mut()) {
                 write(index, vector);
@@ -82,6 +104,12 @@ impl<F: Field> Column<F> {
         given: usize,
         integer: impl Fn(usize) -> Integer + Sync,
     ) -> Self {
+        if let Some(device) = arithmetic.device_for::<F>() {
+            let resident = Resident::zeros(device, rows);
+            resident.write(0, given.min(rows), integer);
+            resident.convert_integers::<F>();
+            return Self::of_resident(arithmetic, resident);
+        }
         let lanes = Lanes::<F>::new(arithmetic);
         Self::tabulate(lanes, rows, |index, out| {
             if LANES * index < given {
@@ -94,7 +122,11 @@ impl<F: Field> Column<F> {
     /// `first`, `first * ratio` and so on.
     #[must_use]
     pub fn geometric(arithmetic: Arithmetic, rows: usize, first: F, ratio: F) -> Self {
-        let mut column = Self::zeros(arithmetic, rows);
+        let mut column = Self::unwritten(arithmetic, rows);
+        if let Some(Resident { device, memory, .. }) = &column.resident {
+            device.write_geometric(memory, first.montgomery(), ratio.montgomery());
+            return column;
+        }
         let lanes = column.lanes;
         let step = lanes.splat(ratio.power(LANES));
         column.change(JOB, &|start, mut vectors| {
@@ -110,8 +142,11 @@ impl<F: Field> Column<F> {
     /// The sum of the columns, each times its weight. There must be at least one.
     #[must_use]
     pub fn combination(terms: &[(F, &Self)]) -> Self {
+        if let Some(resident) = &terms[0].1.resident {
+            return Self::of_resident(terms[0].1.arithmetic(), resident.combination(terms));
+        }
         let lanes = terms[0].1.lanes;
-        let mut sum = Self::zeros(lanes.arithmetic, terms[0].1.rows());
+        let mut sum = Self::zeros(lanes.arithmetic(), terms[0].1.rows());
         let weights = Vec::from_iter(terms.iter().map(|(weight, _)| lanes.multiplier(*weight)));
         sum.change((JOB / terms.len()).max(JOB / 16), &|start, mut sums| {
             let mut product = AnyVector::<F>::default();
@@ -140,6 +175,9 @@ impl<F: Field> Column<F> {
 
     /// Adds another column, row by row.
     pub fn add_column(&mut self, other: &Self) {
+        if let Some(own) = &self.resident {
+            return own.assign(Formula::Add([own.value(), other.on_device().value()]));
+        }
         let lanes = self.lanes;
         self.change(light_job(other.vectors.len()), &|start, mut sums| {
             for (index, sum) in (start..other.vectors.len()).zip(sums.iter_mut()) {
@@ -150,6 +188,9 @@ impl<F: Field> Column<F> {
 
     /// Multiplies by another column, row by row.
     pub fn multiply(&mut self, other: &Self) {
+        if let Some(own) = &self.resident {
+            return own.assign(Formula::Mul([own.value(), other.on_device().value()]));
+        }
         let lanes = self.lanes;
         self.change(JOB, &|start, mut products| {
             for (index, product) in (start..other.vectors.len()).zip(products.iter_mut()) {
@@ -161,6 +202,9 @@ impl<F: Field> Column<F> {
     /// Each row to a power. The time depends on the exponent.
     #[must_use]
     pub fn power(&self, exponent: &Integer) -> Self {
+        if self.resident.is_some() {
+            return self.by_processor(|column| column.power(exponent));
+        }
         let (lanes, one) = (self.lanes, self.lanes.splat(F::ONE));
         let places = (0..bit_length(exponent)).step_by(4).rev();
         let digits = Vec::from_iter(places.map(|bit| bits_from(exponent, bit) as usize % 16));
@@ -189,6 +233,9 @@ impl<F: Field> Column<F> {
     /// Each row less the next one. The last row stays. Where a value repeats, its steps are zero.
     #[must_use]
     pub fn steps(&self) -> Self {
+        if self.resident.is_some() {
+            return self.by_processor(Self::steps);
+        }
         let (lanes, zeros) = (self.lanes, AnyVector::<F>::default());
         Self::tabulate(lanes, self.rows(), |index, out| {
             let next: &[Row] = match index + 1 < self.vectors.len() {
@@ -200,32 +247,43 @@ impl<F: Field> Column<F> {
         })
     }
 
-    /// Drops it, and wipes it on all threads. `Drop` takes one, because it may run while a lock is held.
-    pub fn wipe(self) {
-        let size = light_job(self.vectors.len());
-        self.vectors.wipe(size);
+    /// For an operation that no proof on a device needs.
+    fn by_processor(&self, operation: impl FnOnce(&Self) -> Self) -> Self {
+        let arithmetic = self.arithmetic();
+        operation(&self.converted(arithmetic.on_processor())).converted(arithmetic)
     }
 
-    /// The number of elements.
-    #[must_use]
-    pub fn rows(&self) -> usize {
-        self.vectors.len() * LANES
+    /// Drops it, and wipes it on all threads. `Drop` takes one, because it may run while a lock is held.
+    pub fn wipe(self) {
+        if self.resident.is_none() {
+            let size = light_job(self.vectors.len());
+            self.vectors.wipe(size);
+        }
     }
 
     /// The arithmetic that it is computed with.
     #[must_use]
     pub fn arithmetic(&self) -> Arithmetic {
-        self.lanes.arithmetic
+        let own = self.lanes.arithmetic();
+        self.resident.as_ref().map_or(own, |it| own.on(it.device))
     }
 
     /// One element.
     #[must_use]
     pub fn get(&self, row: usize) -> F {
+        if let Some(Resident { device, memory, .. }) = &self.resident {
+            let mut words = [[0; 4]];
+            device.read(memory, row, &mut words);
+            return F::from_montgomery(words[0]);
+        }
         self.lanes.elements(&self.vectors[row / LANES])[row % LANES]
     }
 
     /// Overwrites the rows from `first_row` on.
     pub fn write(&mut self, first_row: usize, elements: &[F]) {
+        if let Some(own) = &self.resident {
+            return own.write(first_row, elements.len(), |at| elements[at].montgomery());
+        }
         let (lanes, skipped) = (self.lanes, first_row % LANES);
         let end = (first_row + elements.len()).div_ceil(LANES);
         let mut vectors = self.vectors.slice_mut(first_row / LANES..end);
@@ -247,15 +305,31 @@ impl<F: Field> Column<F> {
         });
     }
 
+    /// Overwrites the rows from `first_row` on, each with the [remainder](Field::from_wide) of 64 bytes.
+    pub fn write_wide(&mut self, first_row: usize, bytes: &[[u8; 64]]) {
+        if let Some(own) = &self.resident {
+            return own.write_wide(first_row, bytes);
+        }
+        let element = |index: usize| F::from_wide(&bytes[index]);
+        let elements = Wiped(jobs::tabulate(bytes.len(), 2 * JOB, element));
+        self.write(first_row, &elements);
+    }
+
     /// All elements.
     #[must_use]
     pub fn elements(&self) -> Wiped<F> {
+        if let Some(own) = &self.resident {
+            return own.read(F::from_montgomery);
+        }
         self.each(|vector| self.lanes.elements(vector))
     }
 
     /// All elements as integers below the prime.
     #[must_use]
     pub fn integers(&self) -> Wiped<Integer> {
+        if let Some(own) = &self.resident {
+            return own.read(|words| F::from_montgomery(words).integer());
+        }
         self.each(|vector| self.lanes.integers(vector))
     }
 
@@ -274,6 +348,13 @@ impl<F: Field> Column<F> {
 
     /// Multiplies row i by `first * ratio^i`.
     pub fn scale(&mut self, first: F, ratio: F) {
+        if let Some(own) = &self.resident {
+            let first = first.montgomery();
+            return match ratio == F::ONE {
+                true => own.assign(Formula::Mul([own.value(), Value::Constant(first)])),
+                false => own.device.scale(&own.memory, first, ratio.montgomery()),
+            };
+        }
         let lanes = self.lanes;
         let step = lanes.splat(ratio.power(LANES));
         self.change(JOB, &|start, mut vectors| {
@@ -290,6 +371,9 @@ impl<F: Field> Column<F> {
     /// Divides row by row, with few inversions. Returns `None` if a divisor is zero.
     #[must_use]
     pub fn divided(mut self, divisors: &Self) -> Option<Self> {
+        if let Some(Resident { device, memory, .. }) = &self.resident {
+            return (device.divide(memory, &divisors.on_device().memory)).then_some(self);
+        }
         let lanes = self.lanes;
         let jobs = self
             .vectors
@@ -314,6 +398,9 @@ impl<F: Field> Column<F> {
     /// The value at `x` of the polynomial with these coefficients.
     #[must_use]
     pub fn evaluate(&self, x: F) -> F {
+        if let Some(Resident { device, memory, .. }) = &self.resident {
+            return F::from_montgomery(device.evaluate(&[(memory, x.montgomery())])[0]);
+        }
         let size = 4 * JOB;
         let parts: Vec<_> = jobs::map(self.vectors.chunks(size), |part| {
             self.evaluate_part(part, x)
@@ -322,6 +409,27 @@ impl<F: Field> Column<F> {
         parts
             .into_iter()
             .rfold(F::ZERO, |value, part| value * step + part)
+    }
+
+    /// [`Column::evaluate`] of the polynomial and the point that `query` returns for each item. A device takes them
+    /// in one batch.
+    pub fn evaluate_all<'a, T: Send>(
+        arithmetic: Arithmetic,
+        items: Vec<T>,
+        query: impl Fn(T) -> (Cow<'a, Self>, F) + Sync,
+    ) -> Vec<F> {
+        let Some(device) = arithmetic.device_for::<F>() else {
+            return jobs::map(items, |item| {
+                let (coefficients, x) = query(item);
+                coefficients.evaluate(x)
+            });
+        };
+        let queries = Vec::from_iter(items.into_iter().map(query));
+        let queries = queries
+            .iter()
+            .map(|(it, x)| (&it.on_device().memory, x.montgomery()));
+        let values = device.evaluate(&Vec::from_iter(queries));
+        values.into_iter().map(F::from_montgomery).collect()
     }
 
     /// Horner's rule in x^8, two vectors a step.
@@ -345,9 +453,17 @@ impl<F: Field> Column<F> {
     }
 }
 
+impl<F> Column<F> {
+    /// The number of elements.
+    #[must_use]
+    pub fn rows(&self) -> usize {
+        (self.resident.as_ref()).map_or(self.vectors.len() * LANES, |it| it.rows)
+    }
+}
+
 impl<F> fmt::Debug for Column<F> {
     /// Shows no value.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Column({} rows)", self.vectors.len() * LANES)
+        write!(f, "Column({} rows)", self.rows())
     }
 }

@@ -25,7 +25,7 @@ impl<F: ScalarField> CellLabels<F> {
         let (lanes, rows) = (Lanes::<F>::new(domain.arithmetic()), domain.rows());
         let packed = |first: F, ratio: F, count: usize| {
             let mut all =
-                Column::geometric(lanes.arithmetic, count.max(LANES), first, ratio).packed();
+                Column::geometric(lanes.arithmetic(), count.max(LANES), first, ratio).packed();
             all.truncate(count);
             all
         };
@@ -41,7 +41,7 @@ impl<F: ScalarField> CellLabels<F> {
         }
     }
 
-    /// The label of the cell that `cell` names for each row.
+    /// The label of the cell that `cell` names for each row. The processor computes and holds the column.
     pub fn column(&self, cell: impl Fn(usize) -> usize + Sync) -> Column<F> {
         let (lanes, bits) = (self.lanes, self.low.len().ilog2());
         Column::tabulate(lanes, self.rows, |index, out| {

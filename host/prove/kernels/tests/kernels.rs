@@ -55,13 +55,16 @@ fn a_large_transform_overwrites_a_column_with_the_right_values() {
     let (arithmetic, rows) = (Arithmetic::fastest(), 1 << 18);
     let domain = Domain::<F>::new(arithmetic, 18);
     let coefficients = Column::from_elements(arithmetic, rows, &values(1, rows));
-    let (coset, mut column) = (domain.coset(F::DELTA), coefficients.clone());
-    coset.evaluate_into(&coefficients, &mut column);
+    let (coset, mut spare) = (domain.coset(F::DELTA), vec![coefficients.clone()]);
+    let polynomial = |()| Ok::<_, ()>(std::borrow::Cow::Borrowed(&coefficients));
+    let made = coset.evaluate_all([()], &mut spare, polynomial).unwrap();
+    let column = &made[0];
+    assert!(spare.is_empty());
     for row in (0..rows).step_by(rows / 20) {
         let point = F::DELTA * domain.omega().power(row);
         assert_eq!(column.get(row), coefficients.evaluate(point), "row {row}");
     }
-    assert!(*coset.interpolate(&column).elements() == *coefficients.elements());
+    assert!(*coset.interpolate(column).elements() == *coefficients.elements());
 }
 
 fn columns_divide_accumulate_and_combine<F: Field>(arithmetic: Arithmetic) {

@@ -1,5 +1,7 @@
 //! A witness as columns of field elements.
 
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
 use aureole_ir::{CheckedCircuit, Witness};
 use aureole_kernels::{Arithmetic, Column, Field, Integer, Wiped, integer_from_bytes, jobs};
 
@@ -23,7 +25,9 @@ impl<F: Field> Assignment<F> {
         circuit: &CheckedCircuit,
         witness: &Witness<V>,
     ) -> Result<Self, Error> {
-        circuit.check_witness(witness)?;
+        circuit.check_witness_but_advice(witness)?;
+        // One thread would take longer to compare the values with the prime than a GPU takes for a round.
+        let has_large_value = AtomicBool::new(false);
         let rows = circuit.shape().rows as usize;
         let mut rest = witness.advice_values.as_ref().as_chunks().0;
         let given = witness
@@ -34,7 +38,12 @@ impl<F: Field> Assignment<F> {
 
         let advice: Result<_, _> = jobs::map(given.into_iter().enumerate(), |(index, given)| {
             let column = Column::from_integers(arithmetic, rows, given.len(), |row| {
-                integer_from_bytes(&given[row])
+                let integer = integer_from_bytes(&given[row]);
+                if integer.iter().rev().lt(F::PRIME.iter().rev()) {
+                    return integer;
+                }
+                has_large_value.store(true, Relaxed);
+                [0; 4]
             });
             let from =
                 |index: usize| denominators.partition_point(|cell| (cell.column as usize) < index);
@@ -44,6 +53,10 @@ impl<F: Field> Assignment<F> {
                 cells.map(|cell| (cell.row as usize, cell.value.to_limbs())),
             )
         });
+        if has_large_value.into_inner() {
+            // It names the cell.
+            circuit.check_witness(witness)?;
+        }
 
         let mut values = witness
             .public_inputs

@@ -6,9 +6,9 @@ use std::{
     sync::{Arc, Mutex, OnceLock, PoisonError, Weak},
 };
 
-use aureole_kernels::{Affine, Arithmetic, Bases, Column, Curve, Field, TablePlan};
+use aureole_kernels::{Affine, Arithmetic, Bases, Column, Curve, Field, jobs};
 
-use crate::{Budget, Point, Scalar, Scheme, budget::Reservation};
+use crate::{Budget, Point, Polynomial, Scalar, Scheme, budget::Reservation};
 
 /// The points that polynomials of 2^k rows are committed with, in both bases.
 #[derive(Debug)]
@@ -35,6 +35,9 @@ pub struct Committer<'a, S: Scheme> {
     for_steps: Option<&'a Bases<S::Curve>>,
 }
 
+/// A column, its blind, and whether many of its rows equal the next one.
+type RoundColumn<'a, F> = (&'a Column<F>, F, bool);
+
 /// Copies of the generators in [a small table](Scheme::SMALL_TABLES). Twice as many save under a tenth of the additions.
 const SMALL_COPIES: usize = 10;
 
@@ -43,15 +46,21 @@ const STEPS_K_MAX: u32 = 14;
 
 /// The bytes of the tables within a budget. The coefficients' table comes first: its scalars are never small. The
 /// steps' table is as large as the values', and comes last.
-fn table_bytes<C: Curve>(points: usize, budget: u64, are_small: bool) -> [u64; 3] {
+fn table_bytes<C: Curve>(bases: &Bases<C>, budget: u64, are_small: bool) -> [u64; 3] {
+    let points = bases.count();
     let most = match are_small {
         true => (SMALL_COPIES * Bases::<C>::POINT_BYTES) as u64 * points as u64,
         false => u64::MAX,
     };
-    let within = |budget| TablePlan::of::<C>(points, most.min(budget)).map_or(0, |it| it.bytes());
+    let within = |budget| {
+        bases
+            .table_plan(most.min(budget))
+            .map_or(0, |it| it.bytes())
+    };
     let first = within(budget);
     let second = within(budget - first);
-    let has_steps = !are_small && points.ilog2() <= STEPS_K_MAX && first + 2 * second <= budget;
+    let takes_steps = !are_small && !bases.arithmetic().is_on_device::<C::Scalar>();
+    let has_steps = takes_steps && points.ilog2() <= STEPS_K_MAX && first + 2 * second <= budget;
     [first, second, if has_steps { second } else { 0 }]
 }
 
@@ -95,8 +104,8 @@ impl<C: Curve> Generators<C> {
         let points = self.for_coefficients.count();
         let bytes = Cell::new([0; 3]);
         let reserved = budget.reserve(|left| {
-            bytes.set(table_bytes::<C>(
-                points,
+            bytes.set(table_bytes(
+                &self.for_coefficients,
                 left.min(budget.limit() / 2),
                 are_small,
             ));
@@ -159,12 +168,20 @@ impl<'a, S: Scheme> Committer<'a, S> {
         Self::commit(self.for_values, values, blind)
     }
 
-    /// As [`Committer::values`], for a column in which many rows equal the next one.
-    pub(crate) fn runs(self, values: &Column<Scalar<S>>, blind: Scalar<S>) -> Point<S> {
-        match self.for_steps {
-            Some(bases) => Self::commit(bases, &values.steps(), blind),
-            None => self.values(values, blind),
-        }
+    /// [`Committer::coefficients`] of a round's polynomials.
+    pub(crate) fn all_coefficients(self, all: &[Polynomial<Scalar<S>>]) -> Vec<Point<S>> {
+        Self::commit_all(self.for_coefficients, all.iter().map(Polynomial::parts))
+    }
+
+    /// [`Committer::values`] of a round's columns.
+    pub(crate) fn all_values(self, all: &[RoundColumn<'_, Scalar<S>>]) -> Vec<Point<S>> {
+        let Some(for_steps) = self.for_steps else {
+            return Self::commit_all(self.for_values, all.iter().map(|it| (it.0, it.1)));
+        };
+        jobs::map(all, |&(values, blind, has_runs)| match has_runs {
+            true => Self::commit(for_steps, &values.steps(), blind),
+            false => self.values(values, blind),
+        })
     }
 
     /// Commits to the polynomial with one coefficient.
@@ -178,6 +195,14 @@ impl<'a, S: Scheme> Committer<'a, S> {
     fn commit(bases: &Bases<S::Curve>, column: &Column<Scalar<S>>, blind: Scalar<S>) -> Point<S> {
         let blind = S::BLINDS_COMMITMENTS.then_some(blind);
         bases.commit(column, blind)
+    }
+
+    fn commit_all<'c>(
+        bases: &Bases<S::Curve>,
+        all: impl Iterator<Item = (&'c Column<Scalar<S>>, Scalar<S>)>,
+    ) -> Vec<Point<S>> {
+        let all = all.map(|(column, blind)| (column, S::BLINDS_COMMITMENTS.then_some(blind)));
+        bases.commit_all(&Vec::from_iter(all))
     }
 }
 

@@ -114,7 +114,7 @@ impl<S: Scheme> ProvingKey<S> {
     pub(crate) fn values(&self, slot: usize) -> Cow<'_, Column<Scalar<S>>> {
         match &self.permutation {
             Some(permutation) if self.slots.sigma.contains(&slot) => {
-                Cow::Owned(permutation.sigma(slot - self.slots.sigma.start))
+                permutation.sigma(slot - self.slots.sigma.start)
             }
             _ => Cow::Borrowed(&self.values[slot]),
         }

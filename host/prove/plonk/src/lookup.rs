@@ -17,6 +17,10 @@ pub(crate) fn permuted<F: Field>(
     usable: usize,
     is_strict: bool,
 ) -> Option<[Column<F>; 2]> {
+    // A missing input is rare, so the processor deals with it below.
+    if let Some(permuted) = input.permuted_on_device(table, usable) {
+        return Some(permuted);
+    }
     let sorted = |column: &Column<F>| {
         let mut values = column.integers();
         values[..usable].par_sort_unstable_by_key(|[a, b, c, d]| [*d, *c, *b, *a]);

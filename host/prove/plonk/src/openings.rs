@@ -1,10 +1,13 @@
 //! Which polynomial is evaluated where. The verifier fixes two orders: that of the evaluations in the proof, and that
 //! in which the opening argument combines the polynomials.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use aureole_ir::{CheckedCircuit, Query};
-use aureole_kernels::{Column, Field, jobs};
+use aureole_kernels::{Column, Field};
 
 use crate::{
     Error, Prover, Scalar, Scheme, key::KeyColumns, scheme::committed_instances, slots::Slots,
@@ -144,14 +147,14 @@ impl<'a, S: Scheme> Polynomials<'a, S> {
         let written: Vec<_> = written
             .flat_map(|(owner, list)| list.iter().map(move |query| (owner, *query)))
             .collect();
-        let evaluate = |(owner, (slot, rotation))| {
-            let at = point(row(rotation));
-            match owner {
-                Owner::Key => self.of_key.coefficients(slot).evaluate(at),
-                _ => self.get(owner, slot).0.evaluate(at),
-            }
+        let query = |(owner, (slot, rotation))| {
+            let coefficients = match owner {
+                Owner::Key => self.of_key.coefficients(slot),
+                _ => Cow::Borrowed(self.get(owner, slot).0),
+            };
+            (coefficients, point(row(rotation)))
         };
-        for value in jobs::map::<_, _, Vec<_>>(written, evaluate) {
+        for value in Column::evaluate_all(key.arithmetic(), written, query) {
             prover.transcript.write_scalar(value)?;
         }
 

@@ -1,5 +1,7 @@
 //! The permutation of cells that a circuit's copies make.
 
+use std::borrow::Cow;
+
 use aureole_ir::CheckedCircuit;
 use aureole_kernels::{CellLabels, Column, Domain, ScalarField};
 
@@ -12,6 +14,8 @@ pub(crate) struct Permutation<F> {
     low: Vec<u32>,
     /// The other bits, if any successor has them.
     high: Vec<u32>,
+    /// A device keeps the labels themselves, so that no proof has to send them.
+    on_device: Vec<Column<F>>,
 }
 
 impl<F: ScalarField> Permutation<F> {
@@ -19,16 +23,29 @@ impl<F: ScalarField> Permutation<F> {
         let successors = successors(circuit);
         let bits =
             |from: u32| Vec::from_iter(successors.iter().map(|cell| (*cell as u64 >> from) as u32));
-        Self {
+        let columns = circuit.shape().permutation_columns as usize;
+        let mut permutation = Self {
             rows: domain.rows(),
-            labels: CellLabels::new(domain, circuit.shape().permutation_columns as usize),
+            labels: CellLabels::new(domain, columns),
             low: bits(0),
             high: u32::try_from(successors.len()).map_or_else(|_| bits(32), |_| Vec::new()),
+            on_device: Vec::new(),
+        };
+        if domain.arithmetic().is_on_device::<F>() {
+            let sigma = |column| permutation.labelled(column).converted(domain.arithmetic());
+            permutation.on_device = (0..columns).map(sigma).collect();
+            (permutation.low, permutation.high) = (Vec::new(), Vec::new());
         }
+        permutation
     }
 
     /// The values of one column's sigma.
-    pub(crate) fn sigma(&self, column: usize) -> Column<F> {
+    pub(crate) fn sigma(&self, column: usize) -> Cow<'_, Column<F>> {
+        let kept = self.on_device.get(column);
+        kept.map_or_else(|| Cow::Owned(self.labelled(column)), Cow::Borrowed)
+    }
+
+    fn labelled(&self, column: usize) -> Column<F> {
         self.labels.column(|row| {
             let cell = column * self.rows + row;
             let high = self.high.get(cell).map_or(0, |high| u64::from(*high) << 32);

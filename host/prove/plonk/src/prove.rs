@@ -346,12 +346,15 @@ impl<S: Scheme> Rounds<'_, S> {
             challenges,
             ..
         } = self;
-        let interpolate = |(values, blind)| Polynomial {
-            coefficients: key.domain.interpolate(&values),
-            blind,
-        };
-        let witnesses: Vec<Vec<_>> =
-            jobs::map(witnesses, |columns| jobs::map(columns, interpolate));
+        let witnesses: Vec<Vec<_>> = jobs::map(witnesses, |columns| {
+            let (values, blinds): (_, Vec<_>) = columns.into_iter().unzip();
+            let polynomial = |(coefficients, blind)| Polynomial {
+                coefficients,
+                blind,
+            };
+            let all = key.domain.interpolate_all(values).into_iter();
+            all.zip(blinds).map(polynomial).collect()
+        });
         let mut pieces = quotient::pieces(of_key, &witnesses, &challenges)?;
         let mut piece_length = key.domain.rows();
         if S::MIDNIGHT_ROUNDS {
@@ -365,9 +368,7 @@ impl<S: Scheme> Rounds<'_, S> {
             })
         });
         let pieces: Vec<_> = pieces.collect::<Result<_, Error>>()?;
-        let commit =
-            |piece: &Polynomial<_>| committer.coefficients(&piece.coefficients, piece.blind);
-        for commitment in jobs::map::<_, _, Vec<_>>(&pieces, commit) {
+        for commitment in committer.all_coefficients(&pieces) {
             prover.write(commitment)?;
         }
 
@@ -437,17 +438,14 @@ impl<S: Scheme> Rounds<'_, S> {
         let mut columns = Vec::new();
         for slots in kinds {
             for witness in &self.witnesses {
-                columns.extend(slots.iter().map(|slot| (*slot, &witness[slot - first])));
+                columns.extend(slots.iter().map(|slot| {
+                    let (values, blind) = &witness[slot - first];
+                    (values, *blind, self.key.slots.has_runs(*slot))
+                }));
             }
         }
-        let slots = &self.key.slots;
-        let commitments: Vec<_> = jobs::map(columns, |(slot, (values, blind))| {
-            match slots.has_runs(slot) {
-                true => committer.runs(values, *blind),
-                false => committer.values(values, *blind),
-            }
-        });
-        commitments
+        committer
+            .all_values(&columns)
             .into_iter()
             .try_for_each(|commitment| self.prover.write(commitment))
     }

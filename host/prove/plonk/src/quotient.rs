@@ -10,7 +10,7 @@
 
 mod plan;
 
-use std::collections::BTreeMap;
+use std::{borrow::Cow, collections::BTreeMap};
 
 use aureole_ir::Shape;
 use aureole_kernels::{Column, Field, ScalarField, Wiped, jobs, powers};
@@ -218,22 +218,17 @@ impl<S: Scheme> Cosets<'_, S> {
                 jobs::each(&mut sums, |sum| sum.scale(next_group, Field::ONE));
             }
 
-            let evaluate = |(slot, spare): (usize, Option<Column<_>>)| {
-                let mut column = spare.unwrap_or_else(zeros);
+            let polynomial = |slot: usize| {
                 if slot < own.start {
-                    coset.evaluate_into(&self.of_key.coefficients(slot), &mut column);
+                    Ok(self.of_key.coefficients(slot))
                 } else if slot < first_extrapolated {
                     let place = slot - own.start;
                     let witness = &self.witnesses[end + place / own.len() - plan.group];
-                    coset.evaluate_into(&witness[place % own.len()].coefficients, &mut column);
-                } else if left == 0 {
-                    let remainder = self.extrapolate(slot - first_extrapolated, index)?;
-                    coset.evaluate_into(&remainder, &mut column);
+                    Ok(Cow::Borrowed(&witness[place % own.len()].coefficients))
                 } else {
-                    // An extrapolated value is the sum over all groups, so only the last group gets it.
-                    column = zeros();
+                    let remainder = self.extrapolate(slot - first_extrapolated, index);
+                    remainder.map(Cow::Owned)
                 }
-                Ok((slot, column))
             };
             let of_absent = own.start..own.start + absent * own.len();
             let known = |slot: &usize| {
@@ -245,9 +240,15 @@ impl<S: Scheme> Cosets<'_, S> {
                     .columns()
                     .iter()
                     .filter(|slot| known(slot).is_none() && !values.contains_key(*slot));
-                let made: Result<Vec<_>, Error> =
-                    jobs::map(missing.map(|slot| (*slot, spare.pop())), evaluate);
-                values.extend(made?);
+                // An extrapolated value is the sum over all groups, so only the last group gets it.
+                let (evaluated, unused): (Vec<usize>, Vec<_>) =
+                    missing.partition(|slot| **slot < first_extrapolated || left == 0);
+                let made = coset.evaluate_all(evaluated.iter().copied(), spare, polynomial)?;
+                values.extend(evaluated.into_iter().zip(made));
+                values.extend(unused.into_iter().map(|slot| {
+                    spare.pop().into_iter().for_each(Column::wipe);
+                    (slot, zeros())
+                }));
 
                 let column = |slot: usize| known(&slot).unwrap_or_else(|| &values[&slot]);
                 program.add_to_each(&mut sums, &parameters, column);

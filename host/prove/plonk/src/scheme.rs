@@ -15,6 +15,9 @@ pub type Point<S> = Jacobian<<<S as Scheme>::Curve as Curve>::Base>;
 /// Random elements that a job reduces.
 const JOB_ELEMENTS: usize = 512;
 
+/// The rows of a mask that are drawn at a time for each thread. A device takes them in one transfer.
+const MASK_ROWS_OF_THREAD: usize = 4096;
+
 /// A way to commit to polynomials and to open them.
 pub trait Scheme: Sized + 'static {
     /// The curve of its commitments.
@@ -154,7 +157,16 @@ impl<C: Curve> Mask<C> {
         S: Scheme<Curve = C>,
     {
         let (arithmetic, rows) = (committer.generators().arithmetic(), committer.rows());
-        let coefficients = Column::from_elements(arithmetic, rows, &random(randomness, rows)?);
+        let mut coefficients = Column::zeros(arithmetic, rows);
+        let mut bytes = Wiped(vec![
+            0;
+            64 * rows.min(MASK_ROWS_OF_THREAD * jobs::threads())
+        ]);
+        for first in (0..rows).step_by(bytes.len() / 64) {
+            let length = bytes.len().min(64 * (rows - first));
+            randomness.fill(&mut bytes[..length])?;
+            coefficients.write_wide(first, bytes[..length].as_chunks().0);
+        }
         let commitment = committer.coefficients(&coefficients, Field::ZERO);
         Ok(Self {
             coefficients,

@@ -20,6 +20,20 @@ impl CheckedCircuit {
         self.check_denominators(witness)
     }
 
+    /// As [`check_witness`](Self::check_witness), but it reads no advice value. It is for a caller that compares those
+    /// with the modulus while it reads them.
+    ///
+    /// # Errors
+    /// As [`check_witness`](Self::check_witness).
+    pub fn check_witness_but_advice<V: AsRef<[u8]>>(
+        &self,
+        witness: &Witness<V>,
+    ) -> Result<(), Refusal> {
+        self.check_public_inputs(&witness.public_inputs)?;
+        self.check_rows(witness)?;
+        self.check_denominators(witness)
+    }
+
     fn check_rows<V: AsRef<[u8]>>(&self, witness: &Witness<V>) -> Result<(), Refusal> {
         let shape = self.shape();
         let columns = count(&witness.advice_rows);

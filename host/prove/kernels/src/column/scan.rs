@@ -3,7 +3,7 @@
 //! They run as Blelloch's scan. Every eight rows are reduced to one, the shorter column is scanned, and its rows are
 //! where the groups of eight start. That takes two multiplications for each row, all of them in vectors.
 
-use super::{Column, JOB};
+use super::{Column, JOB, Resident};
 use crate::{
     Field, jobs,
     lanes::{AnyVector, LANES, Row, each_lane},
@@ -31,9 +31,12 @@ impl<F: Field> Column<F> {
     /// Divides the polynomial with these coefficients by `X - root` for each root. Remainders are dropped.
     #[must_use]
     pub fn without_roots(&self, roots: &[F]) -> Self {
-        let mut quotient = Self::tabulate(self.lanes, self.rows(), |index, out| {
-            self.lanes.copy(out, &self.vectors[index]);
-        });
+        let mut quotient = match self.resident {
+            Some(_) => self.clone(),
+            None => Self::tabulate(self.lanes, self.rows(), |index, out| {
+                self.lanes.copy(out, &self.vectors[index]);
+            }),
+        };
         for root in roots {
             quotient.scan(ScanOperation::Horner(*root));
         }
@@ -41,6 +44,12 @@ impl<F: Field> Column<F> {
     }
 
     fn scan(&mut self, rule: ScanOperation<F>) {
+        if let Some(Resident { device, memory, .. }) = &self.resident {
+            return match rule {
+                ScanOperation::Product => device.accumulate_product(memory),
+                ScanOperation::Horner(root) => device.remove_root(memory, root.montgomery()),
+            };
+        }
         let (lanes, rows) = (self.lanes, self.rows());
         if rows == 0 || !rows.is_multiple_of(LANES * LANES) {
             return self.scan_row_by_row(rule);
@@ -71,7 +80,7 @@ impl<F: Field> Column<F> {
                 }
             });
         };
-        let mut eights = Self::zeros(lanes.arithmetic, rows / LANES);
+        let mut eights = Self::zeros(lanes.arithmetic(), rows / LANES);
         each_square(&mut eights, &|mut square, state, rows| {
             (0..LANES).for_each(|row| lanes.copy(&mut rows[row], square[row]));
             let places = square.each_mut().map(|place| &mut **place);

@@ -6,6 +6,7 @@ use super::{
     Affine, Curve,
     batch::{Adder, Point, Points},
     msm::{WINDOW_BITS_MAX, windows},
+    resident::ResidentPoints,
     runs::Runs,
 };
 use crate::{
@@ -16,12 +17,19 @@ use crate::{
 /// The fewest and the most points that a job doubles together.
 const JOB_POINTS: [usize; 2] = [128, 1024];
 
+/// The widest window on a device. Its buckets need not fit a cache.
+const DEVICE_WINDOW_BITS_MAX: usize = 22;
+
+/// A device numbers the points of a table with 31 bits.
+const DEVICE_POINTS_MAX: usize = 1 << 31;
+
 /// Points to multiply scalars with. A table has further copies of them, each multiplied by a power of two.
 pub struct Bases<C: Curve> {
     pub(super) lanes: Lanes<C::Base>,
     pub(super) count: usize,
-    /// Copy after copy.
+    /// Copy after copy. Empty if the points are on a device.
     pub(super) points: Vec<Point<C::Base>>,
+    pub(super) resident: Option<ResidentPoints>,
     pub(super) table: Option<TablePlan>,
 }
 
@@ -48,25 +56,40 @@ impl TablePlan {
     /// smaller gain is lost again, because a table's points come from farther away than the cache.
     #[must_use]
     pub fn of<C: Curve>(count: usize, bytes: u64) -> Option<Self> {
-        let point_bytes = Bases::<C>::POINT_BYTES;
-        let best = |copies_max: usize| {
-            let plans = (2..=WINDOW_BITS_MAX).map(|window_bits| {
-                let windows_per_copy = windows(254, window_bits).div_ceil(copies_max.max(1));
-                let copies = windows(254, window_bits).div_ceil(windows_per_copy);
-                Self {
-                    window_bits,
-                    windows_per_copy,
-                    copies,
-                    count,
-                    point_bytes,
-                }
-            });
-            plans.min_by_key(Self::additions)
+        let without = Self::best::<C>(count, 1, false).additions(false);
+        let plan = Self::best::<C>(count, Self::copies_within::<C>(count, bytes), false);
+        (50 * plan.additions(false) <= 41 * without).then_some(plan)
+    }
+
+    /// The same on a device, where a point costs as much from any table.
+    fn on_device<C: Curve>(count: usize, bytes: u64) -> Option<Self> {
+        let copies = Self::copies_within::<C>(count, bytes).min(DEVICE_POINTS_MAX / count.max(1));
+        Some(Self::best::<C>(count, copies, true)).filter(|plan| plan.copies > 1)
+    }
+
+    fn copies_within<C: Curve>(count: usize, bytes: u64) -> usize {
+        let copies = bytes / (count.max(1) * Bases::<C>::POINT_BYTES) as u64;
+        usize::try_from(copies).unwrap_or(usize::MAX)
+    }
+
+    /// The plan with the fewest additions that has at most so many copies.
+    pub(super) fn best<C: Curve>(count: usize, copies_max: usize, is_on_device: bool) -> Self {
+        let plan = |window_bits| {
+            let windows_per_copy = windows(254, window_bits).div_ceil(copies_max.max(1));
+            Self {
+                window_bits,
+                windows_per_copy,
+                copies: windows(254, window_bits).div_ceil(windows_per_copy),
+                count,
+                point_bytes: Bases::<C>::POINT_BYTES,
+            }
         };
-        let copies_max = bytes / (count.max(1) * point_bytes) as u64;
-        let without = best(1)?.additions();
-        best(usize::try_from(copies_max).unwrap_or(usize::MAX))
-            .filter(|plan| 50 * plan.additions() <= 41 * without)
+        let widest = match is_on_device {
+            true => DEVICE_WINDOW_BITS_MAX,
+            false => WINDOW_BITS_MAX,
+        };
+        let best = (2..=widest).min_by_key(|bits| plan(*bits).additions(is_on_device));
+        plan(best.unwrap_or(widest))
     }
 
     /// Bytes of the table.
@@ -75,10 +98,12 @@ impl TablePlan {
         (self.copies * self.count * self.point_bytes) as u64
     }
 
-    /// The cost of one MSM: an addition for each digit, and about one and a half for each bucket.
-    fn additions(&self) -> usize {
+    /// The cost of one MSM: an addition for each digit, and about one and a half for each bucket. A device adds
+    /// buckets with slower formulas than digits, so there a bucket costs about five.
+    fn additions(&self, is_on_device: bool) -> usize {
+        let halves: usize = if is_on_device { 10 } else { 3 };
         self.count * windows(254, self.window_bits)
-            + self.windows_per_copy * (3 << self.window_bits) / 4
+            + self.windows_per_copy * (halves << self.window_bits) / 4
     }
 
     /// A copy is the one before it times two to this power.
@@ -97,7 +122,14 @@ impl<C: Curve> Bases<C> {
     #[must_use]
     pub fn new(arithmetic: Arithmetic, points: &[Affine<C::Base>]) -> Self {
         let lanes = Lanes::new(arithmetic);
-        Self::plain(lanes, Point::pack_all(lanes, points))
+        match arithmetic.device_for::<C::Scalar>() {
+            None => Self::plain(lanes, Point::pack_all(lanes, points)),
+            Some(device) => Self {
+                count: points.len(),
+                resident: Some(ResidentPoints::new(device, points)),
+                ..Self::plain(lanes, Vec::new())
+            },
+        }
     }
 
     pub(super) fn plain(lanes: Lanes<C::Base>, points: Vec<Point<C::Base>>) -> Self {
@@ -105,6 +137,7 @@ impl<C: Curve> Bases<C> {
             lanes,
             count: points.len(),
             points,
+            resident: None,
             table: None,
         }
     }
@@ -118,7 +151,8 @@ impl<C: Curve> Bases<C> {
     /// The arithmetic that it is computed with.
     #[must_use]
     pub fn arithmetic(&self) -> Arithmetic {
-        self.lanes.arithmetic
+        let own = self.lanes.arithmetic();
+        self.resident.as_ref().map_or(own, |it| own.on(it.device))
     }
 
     /// Whether there is a table of multiples.
@@ -127,11 +161,32 @@ impl<C: Curve> Bases<C> {
         self.table.is_some()
     }
 
+    /// The plan of [`Bases::with_table`].
+    #[must_use]
+    pub fn table_plan(&self, bytes: u64) -> Option<TablePlan> {
+        match self.resident {
+            Some(_) => TablePlan::on_device::<C>(self.count, bytes),
+            None => TablePlan::of::<C>(self.count, bytes),
+        }
+    }
+
     /// The same points with a table, if a useful one fits the budget. That takes as long as a dozen
     /// MSMs.
     #[must_use]
     pub fn with_table(&self, bytes: u64) -> Option<Self> {
-        let (lanes, plan) = (self.lanes, TablePlan::of::<C>(self.count, bytes)?);
+        let (lanes, plan) = (self.lanes, self.table_plan(bytes)?);
+        if let Some(ResidentPoints { device, memory }) = &self.resident {
+            let (device, memory) = (
+                *device,
+                device.table(memory, plan.copies, plan.stride_bits()),
+            );
+            return Some(Self {
+                points: Vec::new(),
+                resident: Some(ResidentPoints { device, memory }),
+                table: Some(plan),
+                ..*self
+            });
+        }
         let size = jobs::share(self.count, LANES).clamp(JOB_POINTS[0], JOB_POINTS[1]);
         let mut points = jobs::tabulate(plan.copies * self.count, self.count, |_| Point::default());
         let copies = points.chunks_mut(self.count);
@@ -158,6 +213,7 @@ impl<C: Curve> Bases<C> {
             lanes,
             count: self.count,
             points,
+            resident: None,
             table: Some(plan),
         })
     }
@@ -166,9 +222,12 @@ impl<C: Curve> Bases<C> {
     /// power of two. A column's [steps](crate::Column::steps) then have the commitment that the column has with these
     /// points.
     ///
-    /// Returns `None` if a sum is the identity.
+    /// Returns `None` if a sum is the identity, or if the points are on a device.
     #[must_use]
     pub fn running_sums(&self, rows: usize) -> Option<Self> {
+        if self.resident.is_some() {
+            return None;
+        }
         let mut points = self.points.clone();
         // Brent and Kung's scan: first the sums of ever longer blocks, and then of the rows before each block.
         let up = (0..rows.ilog2()).map(|level| (1 << level, 2 << level));
@@ -185,7 +244,11 @@ impl<C: Curve> Bases<C> {
                 points[place] = sum;
             }
         }
-        (!points.iter().any(Point::is_identity)).then_some(Self { points, ..*self })
+        (!points.iter().any(Point::is_identity)).then_some(Self {
+            points,
+            resident: None,
+            ..*self
+        })
     }
 }
 

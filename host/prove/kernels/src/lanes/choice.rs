@@ -1,12 +1,15 @@
 //! The instructions that this processor has, and the choice among them.
 
-use std::{env, sync::OnceLock};
+use std::{env, ptr, sync::OnceLock};
 
-use crate::Coordinate;
+use crate::{Coordinate, Field, device::Device};
 
-/// The instructions that the kernels compute with. A value exists only if this processor has them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Arithmetic(pub(super) Kind);
+/// The instructions that the kernels compute with, or a device. A value exists only if this processor has them.
+#[derive(Clone, Copy, Debug)]
+pub struct Arithmetic {
+    pub(super) kind: Kind,
+    device: Option<&'static dyn Device>,
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -59,9 +62,45 @@ impl Kind {
     }
 }
 
+impl PartialEq for Arithmetic {
+    fn eq(&self, other: &Self) -> bool {
+        let address = |it: &Self| it.device.map(|device| ptr::from_ref(device).addr());
+        self.kind == other.kind && address(self) == address(other)
+    }
+}
+
+impl Eq for Arithmetic {}
+
 impl Arithmetic {
     /// 64-bit words, one element after another.
-    pub const SCALAR: Self = Self(Kind::Scalar);
+    pub const SCALAR: Self = Self::of(Kind::Scalar);
+
+    pub(super) const fn of(kind: Kind) -> Self {
+        Self { kind, device: None }
+    }
+
+    /// Computes on a device, with the curve that it serves. Other curves stay with this arithmetic.
+    #[must_use]
+    pub fn on(self, device: &'static dyn Device) -> Self {
+        let device = Some(device);
+        Self { device, ..self }
+    }
+
+    /// The same without its device.
+    #[must_use]
+    pub const fn on_processor(self) -> Self {
+        Self::of(self.kind)
+    }
+
+    /// Whether columns of this field are in a device's memory.
+    #[must_use]
+    pub fn is_on_device<F: Field>(self) -> bool {
+        self.device_for::<F>().is_some()
+    }
+
+    pub(crate) fn device_for<F: Field>(self) -> Option<&'static dyn Device> {
+        self.device.filter(|device| device.prime() == F::PRIME)
+    }
 
     /// The fastest arithmetic of this processor. It stays the same for the life of the process. The first call finds
     /// it by a measurement of a few milliseconds, and takes none whose results differ from the scalar arithmetic's.
@@ -76,7 +115,7 @@ impl Arithmetic {
             let named = Self::all().into_iter().find(|it| it.name() == name);
             // A browser gives WebAssembly no clock, and the limbs are three times as fast there.
             #[cfg(target_family = "wasm")]
-            return named.unwrap_or(Self(Kind::Portable));
+            return named.unwrap_or(Self::of(Kind::Portable));
             #[cfg(not(target_family = "wasm"))]
             crate::rounding::to_nearest(|| super::race::choose(named))
         })
@@ -106,14 +145,14 @@ impl Arithmetic {
             #[cfg(avx512)]
             with!(Ifma: "avx2" "avx512f" "avx512ifma"),
         ];
-        kinds.into_iter().flatten().map(Self).collect()
+        kinds.into_iter().flatten().map(Self::of).collect()
     }
 
     /// `scalar`; on x86-64 also `avx2`, `fma`, `avx512`, `fma512` or `ifma`; on AArch64 also `neon`; elsewhere also
     /// `limbs`.
     #[must_use]
     pub const fn name(self) -> &'static str {
-        match self.0 {
+        match self.kind {
             Kind::Scalar => "scalar",
             #[cfg(any(test, not(target_arch = "x86_64")))]
             Kind::Portable => match cfg!(target_arch = "aarch64") {
@@ -141,7 +180,7 @@ impl Arithmetic {
         reason = "only x86-64 has doubles"
     )]
     pub(super) fn kind_for<F: Coordinate>(self) -> Kind {
-        match self.0 {
+        match self.kind {
             #[cfg(target_arch = "x86_64")]
             Kind::Fma if !super::long::fma::covers::<F>() => Kind::Avx2,
             #[cfg(avx512)]

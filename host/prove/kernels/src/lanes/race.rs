@@ -198,14 +198,14 @@ mod tests {
     fn an_arithmetic_is_taken_only_if_it_agrees_and_wins() {
         use crate::lanes::Kind::*;
 
-        let all = [Scalar, Avx2, Fma, Avx512, Fma512, Ifma].map(Arithmetic);
+        let all = [Scalar, Avx2, Fma, Avx512, Fma512, Ifma].map(Arithmetic::of);
         let chosen = |count: usize, wrong: &[_], slow: &[_]| {
             winner(
                 &all[..count],
-                |it| !wrong.contains(&it.0),
-                |it, _| !slow.contains(&it.0),
+                |it| !wrong.contains(&it.kind),
+                |it, _| !slow.contains(&it.kind),
             )
-            .0
+            .kind
         };
         assert_eq!(chosen(6, &[], &[]), Ifma);
         assert_eq!(chosen(6, &[Ifma], &[]), Fma512);
@@ -220,7 +220,7 @@ mod tests {
     #[cfg(target_arch = "x86_64")]
     #[test]
     fn plain_limbs_lose_on_a_64_bit_processor() {
-        let limbs = Arithmetic(crate::lanes::Kind::Portable);
+        let limbs = Arithmetic::of(crate::lanes::Kind::Portable);
         assert!((0..20).filter(|_| wins(limbs, Arithmetic::SCALAR)).count() < 10);
     }
 }
