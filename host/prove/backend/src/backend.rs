@@ -1,12 +1,13 @@
 //! The interface of a proof system.
 
-use std::fmt;
+use std::{fmt, sync::Arc};
 
 use aureole_ir::{CheckedCircuit, CircuitDigest, Shape};
 use rayon::ThreadPool;
 
 use crate::{
-    CircuitSetup, Contract, Cost, Error, KeyFacts, KeyFiles, Proof, ProofJob, StoredKey, Verdict,
+    Card, CircuitSetup, Contract, Cost, Error, KeyFacts, KeyFiles, Proof, ProofJob, StoredKey,
+    Verdict,
 };
 
 /// A proof system over the circuit's IR. All calls block, and may be made from any thread.
@@ -32,6 +33,15 @@ pub trait Backend: WarmKeys + fmt::Debug + Send + Sync {
     /// # Errors
     /// As [`Backend::keygen`].
     fn verifying_key(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error>;
+
+    /// Makes later keys and proofs on a card, if it serves this proof system. The work moves to the processor whenever
+    /// the card cannot do it.
+    fn use_card(&mut self, _card: Arc<dyn Card>) {}
+
+    /// Whether the circuit's proving key is warm on a card.
+    fn is_on_card(&self, _circuit: &CheckedCircuit) -> bool {
+        false
+    }
 
     /// Whether the verifying key is in memory, so that a verification begins at once.
     fn has_verifying_key(&self, circuit: &CheckedCircuit) -> bool;

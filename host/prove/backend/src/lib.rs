@@ -5,6 +5,7 @@
 
 mod backend;
 mod cache;
+mod card;
 mod contract;
 mod cost;
 mod error;
@@ -24,6 +25,7 @@ mod verdict;
 
 pub use backend::{Backend, WarmKeys};
 pub use cache::KeyCache;
+pub use card::{Card, Gpus};
 pub use contract::{Contract, ContractCost};
 pub use cost::{Cost, Estimate};
 pub use error::Error;

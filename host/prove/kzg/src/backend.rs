@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use aureole_backend::{
-    Backend, CircuitSetup, Contract, Cost, Error, JobWitness, KeyDigest, KeyFacts, KeyFiles,
+    Backend, Card, CircuitSetup, Contract, Cost, Error, JobWitness, KeyDigest, KeyFacts, KeyFiles,
     KeyHolder, Options, Proof, ProofJob, ProverKind, Reason, StoredKey, ThreadPool, Verdict,
     WarmKeys, within, witness_count,
 };
@@ -11,6 +11,7 @@ use aureole_ir::{CheckedCircuit, Shape, Witness};
 
 use crate::{
     Origin, ParamsSource, ProofFormat, ProvingKeys, SecondPhase, VerifyingKeys,
+    card::{Placement, RepeatableProof},
     confirm::FoldedKey,
     cost,
     warm::{WarmKey, contract, facts},
@@ -23,6 +24,7 @@ use crate::{
 pub struct Halo2Kzg<S: ParamsSource> {
     params: S,
     keys: KeyHolder<WarmKey<S::Origin>, VerifyingKeys<S::Origin>>,
+    placement: Option<Placement>,
 }
 
 // === impl Halo2Kzg ===
@@ -40,6 +42,7 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         Self {
             params,
             keys: KeyHolder::new(options),
+            placement: None,
         }
     }
 
@@ -67,6 +70,11 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         crate::supports(circuit)?;
         let params = self.params.of(circuit)?;
         let file = self.keys.files.of(circuit, &params.digest().0);
+        let placement = self
+            .placement
+            .as_ref()
+            .filter(|_| prover == ProverKind::Aureole);
+        let on_card = placement.and_then(|it| it.on_card(circuit, &params));
         let keys = ProvingKeys::with_file(
             Arc::new(circuit.clone()),
             params,
@@ -75,6 +83,7 @@ impl<S: ParamsSource> Halo2Kzg<S> {
                 ..self.keys.options
             },
             file,
+            on_card,
         )?;
         Ok((WarmKey::new(keys), cost::key_bytes(circuit.shape())))
     }
@@ -96,8 +105,15 @@ impl<S: ParamsSource> Halo2Kzg<S> {
     }
 
     fn proving(&self, circuit: &CheckedCircuit) -> Result<Arc<WarmKey<S::Origin>>, Error> {
-        self.keys
-            .proving_key(circuit, |prover| self.new_keys(circuit, prover))
+        let make = |prover| self.new_keys(circuit, prover);
+        self.despite_faults(circuit, || self.keys.proving_key(circuit, make))
+    }
+
+    fn despite_faults<T>(&self, circuit: &CheckedCircuit, mut work: impl FnMut() -> T) -> T {
+        match &self.placement {
+            Some(placement) => placement.despite_faults(circuit, &self.keys.proving, work),
+            None => work(),
+        }
     }
 }
 
@@ -116,6 +132,15 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
 
     fn verifying_key(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
         Ok(facts(&*self.verifying(circuit)?))
+    }
+
+    fn use_card(&mut self, card: Arc<dyn Card>) {
+        self.placement = Some(Placement::new(card));
+    }
+
+    fn is_on_card(&self, circuit: &CheckedCircuit) -> bool {
+        let warm = self.keys.proving.get(&circuit.digest());
+        warm.is_some_and(|warm| warm.key.is_on_card())
     }
 
     fn has_verifying_key(&self, circuit: &CheckedCircuit) -> bool {
@@ -187,17 +212,19 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
     fn create_proof(&self, circuit: &CheckedCircuit, job: ProofJob<'_>) -> Result<Proof, Error> {
         crate::supports(circuit)?;
         witness_count(circuit, job.witnesses.len())?;
-        let (witnesses, second, stock) = (job.witnesses, job.second, job.stock);
+        let (mut proof, stock) = (RepeatableProof::new(job.witnesses, job.second), job.stock);
+        let make = |prover| self.new_keys(circuit, prover);
         within(job.pool, || {
-            let make = |prover| self.new_keys(circuit, prover);
-            self.keys.prove(circuit, stock, make, |keys| {
-                Ok(keys.prove(circuit, witnesses, second)?)
+            self.despite_faults(circuit, || {
+                let prove = |keys: &_| Ok(proof.attempt(circuit, keys)?);
+                self.keys.prove(circuit, stock, make, prove)
             })
         })
     }
 
     fn prepare(&self, circuit: &CheckedCircuit, pool: Option<&ThreadPool>) -> Result<(), Error> {
-        within(pool, || Ok(self.proving(circuit)?.key.prepare()?))
+        let prepare = || Ok(self.proving(circuit)?.key.prepare()?);
+        within(pool, || self.despite_faults(circuit, prepare))
     }
 
     fn verify_proofs(

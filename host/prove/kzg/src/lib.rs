@@ -2,6 +2,7 @@
 
 mod accumulator;
 mod backend;
+mod card;
 mod confirm;
 mod contract;
 mod cost;

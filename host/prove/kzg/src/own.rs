@@ -6,7 +6,7 @@ use aureole_backend::{JobWitness, KeyFile, SecondPhase};
 use aureole_ir::{CheckedCircuit, FieldElement};
 use aureole_kernels::{Affine, Arithmetic, Bn254};
 use aureole_openings::Shplonk;
-use aureole_plonk::{Assignment, Generators, KeyCommitments, ProvingKey, Randomness};
+use aureole_plonk::{Assignment, Budget, Generators, KeyCommitments, ProvingKey, Randomness};
 use halo2_axiom::{
     SerdeFormat,
     halo2curves::{
@@ -40,7 +40,10 @@ pub(crate) struct Key {
 }
 
 /// The points of the parameters. halo2-axiom keeps those for values private, but writes them after the powers.
-pub(crate) fn generators(params: &ParamsKZG<Bn256>) -> Arc<Generators<Bn254>> {
+pub(crate) fn generators(
+    arithmetic: Arithmetic,
+    params: &ParamsKZG<Bn256>,
+) -> Arc<Generators<Bn254>> {
     let affine = |G1Affine { x, y }| Affine { x, y };
     let powers: Vec<_> = params.get_g().iter().copied().map(affine).collect();
     let mut written = Vec::with_capacity(2 * POINT_BYTES * (powers.len() + 4));
@@ -55,7 +58,7 @@ pub(crate) fn generators(params: &ParamsKZG<Bn256>) -> Arc<Generators<Bn254>> {
         .map(affine)
         .collect();
     drop(written);
-    Arc::new(Generators::new(Arithmetic::fastest(), &powers, &for_values))
+    Arc::new(Generators::new(arithmetic, &powers, &for_values))
 }
 
 impl Key {
@@ -64,14 +67,13 @@ impl Key {
         circuit: &CheckedCircuit,
         params: &ParamsKZG<Bn256>,
         generators: Arc<Generators<Bn254>>,
-        table_bytes: u64,
+        tables: Budget,
         file: KeyFile<'_>,
     ) -> Result<(Self, VerifyingKey<G1Affine>), Error> {
         let compress = compresses_selectors(circuit)?;
         let description = halo2::checked(circuit, params, Description::without_layout(circuit)?)?;
         guard("keygen_pk", || {
-            let (key, commitments) =
-                Shplonk::key(circuit, generators, table_bytes.into(), Some(&file), None);
+            let (key, commitments) = Shplonk::key(circuit, generators, tables, Some(&file), None);
             let bytes = verifying_key_bytes(circuit, &commitments, compress);
             let verifying = VerifyingKey::read::<_, Rebuilt<Fr>>(
                 &mut &*bytes,
@@ -87,6 +89,10 @@ impl Key {
                 verifying,
             ))
         })?
+    }
+
+    pub(crate) fn is_on_card(&self) -> bool {
+        self.key.arithmetic().is_on_device::<Fr>()
     }
 
     /// Makes the tables, and the mask of the next proof.

@@ -212,7 +212,8 @@ impl<O: Origin> Params<O> {
     }
 
     pub(crate) fn generators(&self) -> Arc<Generators<Bn254>> {
-        Arc::clone(self.generators.get_or_init(|| own::generators(&self.kzg)))
+        let make = || own::generators(Arithmetic::fastest(), &self.kzg);
+        Arc::clone(self.generators.get_or_init(make))
     }
 }
 

@@ -8,7 +8,8 @@ use std::{
 
 use aureole_backend::{JobWitness, KeyFile, Options, Proof, ProverKind, Timings};
 use aureole_ir::{CheckedCircuit, Witness};
-use aureole_plonk::{OsRandomness, Randomness};
+use aureole_kernels::{Arithmetic, Bn254};
+use aureole_plonk::{Budget, Generators, OsRandomness, Randomness};
 use halo2_axiom::{
     halo2curves::bn256::{Bn256, G1Affine},
     plonk::ProvingKey,
@@ -50,7 +51,29 @@ impl<O: Origin> ProvingKeys<O> {
         params: Arc<Params<O>>,
         options: Options,
     ) -> Result<Self, Error> {
-        Self::with_file(circuit, params, options, KeyFile::default())
+        Self::with_file(circuit, params, options, KeyFile::default(), None)
+    }
+
+    /// Makes the key of our prover on a device, with so many bytes of its memory for tables. This call and the key's
+    /// proofs [raise](aureole_kernels::device::Fault::raise) the device's faults.
+    ///
+    /// # Errors
+    /// As [`VerifyingKeys::new`].
+    pub fn on_device(
+        circuit: Arc<CheckedCircuit>,
+        params: Arc<Params<O>>,
+        device: Arithmetic,
+        table_bytes: u64,
+    ) -> Result<Self, Error> {
+        let generators = own::generators(device, params.halo2());
+        let on_card = Some((generators, Budget::unshared(table_bytes)));
+        Self::with_file(
+            circuit,
+            params,
+            Options::new(0),
+            KeyFile::default(),
+            on_card,
+        )
     }
 
     /// As [`ProvingKeys::with_options`]. Our prover's key is read from the file, or made and written there.
@@ -59,16 +82,14 @@ impl<O: Origin> ProvingKeys<O> {
         params: Arc<Params<O>>,
         options: Options,
         file: KeyFile<'_>,
+        on_card: Option<(Arc<Generators<Bn254>>, Budget)>,
     ) -> Result<Self, Error> {
         let (key, verifying) = match options.prover {
             ProverKind::Aureole => {
-                let (key, verifying) = own::Key::new(
-                    &circuit,
-                    params.halo2(),
-                    params.generators(),
-                    options.table_bytes,
-                    file,
-                )?;
+                let on_processor = || (params.generators(), options.table_bytes.into());
+                let (generators, tables) = on_card.unwrap_or_else(on_processor);
+                let (key, verifying) =
+                    own::Key::new(&circuit, params.halo2(), generators, tables, file)?;
                 (Key::Own(Box::new(key)), verifying)
             }
             ProverKind::Stock => {
@@ -209,6 +230,10 @@ impl Key {
             prove: start.elapsed().saturating_sub(values),
         };
         Ok(Proof { bytes, timings })
+    }
+
+    pub(crate) fn is_on_card(&self) -> bool {
+        matches!(self, Self::Own(key) if key.is_on_card())
     }
 
     /// Makes the tables, and the mask of the next proof.

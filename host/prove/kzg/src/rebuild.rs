@@ -70,8 +70,13 @@ struct Leaves<F> {
 /// Nothing that the closure touched is used after a panic: parameters and keys are taken by shared
 /// reference.
 pub(crate) fn guard<T>(during: &'static str, function: impl FnOnce() -> T) -> Result<T, Error> {
-    catch_unwind(AssertUnwindSafe(function))
-        .map_err(|payload| Error::panicked(during, payload.as_ref()))
+    catch_unwind(AssertUnwindSafe(function)).map_err(|payload| {
+        // A card's fault is no panic. It goes on to the caller that chose the card.
+        if payload.is::<aureole_kernels::device::Fault>() {
+            std::panic::resume_unwind(payload);
+        }
+        Error::panicked(during, payload.as_ref())
+    })
 }
 
 /// The same for a function that may refuse.

@@ -10,6 +10,7 @@ use std::{
 
 use aureole_backend::{Contract, ContractCost, JobWitness, KeyDigest, KeyFacts, Proof, StoredKey};
 use aureole_ir::CheckedCircuit;
+use aureole_plonk::Randomness;
 
 use crate::{
     CONTRACT_ABI, CONTRACT_BYTES_MAX, Error, Origin, Params, ProofFormat, ProvingKeys,
@@ -66,6 +67,7 @@ impl<O: Origin> WarmKey<O> {
         circuit: &CheckedCircuit,
         witnesses: Vec<JobWitness<'_>>,
         second: SecondPhase<'_>,
+        randomness: Option<&mut dyn Randomness>,
     ) -> Result<Proof, Error> {
         let count = u32::try_from(witnesses.len()).unwrap_or(u32::MAX);
         let params = self.params.halo2();
@@ -75,7 +77,7 @@ impl<O: Origin> WarmKey<O> {
             witnesses,
             second,
             ProofFormat::of(circuit),
-            None,
+            randomness,
         )?;
         check_length(&proof.bytes, self.facts.proof_bytes_of(count))?;
         Ok(proof)

@@ -13,7 +13,7 @@
 mod registry;
 
 pub use aureole_backend::{
-    Backend, CircuitReport, CircuitSetup, Contract, ContractCost, Cost, Error, Estimate,
+    Backend, CircuitReport, CircuitSetup, Contract, ContractCost, Cost, Error, Estimate, Gpus,
     JobWitness, KeyCache, KeyDigest, KeyFacts, KeyFiles, LARGE_KEY_CELLS, Options, Proof, ProofJob,
     ProverKind, Reason, ReportedInput, ReportedLint, SecondPhase, StoredKey, ThreadPool, Timings,
     Verdict, WITNESSES_MAX, WarmKeys, circuit_limits, key_cells, split_public_inputs,

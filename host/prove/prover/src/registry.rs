@@ -4,7 +4,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use aureole_backend::{Backend, Error, KeyFacts, KeyFiles, Options, ThreadPool};
+use aureole_backend::{Backend, Card, Error, Gpus, KeyFacts, KeyFiles, Options, ThreadPool};
 use aureole_ipa::{Halo2Ipa, ParamsDir};
 use aureole_ir::{CheckedCircuit, CircuitDigest};
 use serde::{Deserialize, Serialize};
@@ -54,6 +54,7 @@ pub struct Backends {
     with_ceremony: Vec<Box<dyn Backend>>,
     /// Most bytes of all warm proving keys together.
     key_cache_bytes: u64,
+    card: Option<Arc<dyn Card>>,
 }
 
 // === impl Backends ===
@@ -76,6 +77,7 @@ impl Backends {
                 .map(|(open, _)| open(ceremony_dir, setup, options))
                 .collect::<Result<_, _>>()?,
             key_cache_bytes: options.key_cache_bytes,
+            card: None,
         })
     }
 
@@ -87,6 +89,30 @@ impl Backends {
         }
         self.ipa.keep_keys_in(files);
         self
+    }
+
+    /// Proves circuits of at least 2^`k_min` rows on one of these GPUs, in the proof systems that it serves.
+    #[must_use]
+    #[cfg_attr(
+        not(feature = "evm"),
+        expect(unused_variables, unused_mut, reason = "a GPU serves only BN254")
+    )]
+    pub fn with_gpus(mut self, gpus: &Gpus, k_min: u32) -> Self {
+        #[cfg(feature = "evm")]
+        if *gpus != Gpus::None {
+            let card = Arc::new(aureole_gpu::ChosenCard::new(gpus.clone(), k_min));
+            let card = self.card.insert(card);
+            for backend in &mut self.with_ceremony {
+                backend.use_card(Arc::clone(card));
+            }
+        }
+        self
+    }
+
+    /// What has gone wrong with the GPU since the last call.
+    #[must_use]
+    pub fn take_gpu_problems(&self) -> Vec<String> {
+        self.card.iter().flat_map(|it| it.take_problems()).collect()
     }
 
     /// The proof system that a circuit is for.

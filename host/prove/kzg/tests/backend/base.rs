@@ -57,6 +57,7 @@ fn compare_built(k: u32, built: impl Fn() -> BaseCircuitBuilder<Fr>) {
     check(&circuit, &witness).unwrap();
 
     let params = Arc::new(Params::make_forgeable(k).unwrap());
+    crate::gpu::compare(&circuit, &params, &witness);
     let stock = Stock::new(params.halo2(), &built(), true);
     let keys = ProvingKeys::new(circuit, Arc::clone(&params)).unwrap();
     let verifying = keys.verifying();

@@ -12,6 +12,7 @@ mod conformance;
 mod contract;
 mod degree;
 mod evm;
+mod gpu;
 mod manual;
 mod phases;
 mod random;

@@ -18,7 +18,7 @@ use halo2_axiom::{
     poly::Rotation,
 };
 
-use crate::{evm::call, record, stock::Stock};
+use crate::{evm::call, gpu::Comparison, record, stock::Stock};
 
 const SHUFFLED: Shuffle = Shuffle {
     hidden: [9, 200, 9, 1],
@@ -81,6 +81,17 @@ impl<C: Circuit<Fr> + Copy + Sync + 'static> Case<C> {
             .unwrap();
     }
 
+    fn compare_with_a_gpu(&self) {
+        let comparison = Comparison {
+            circuit: &self.circuit,
+            params: &self.params,
+            witnesses: &[&self.first],
+            second: &|drawn| Some(self.whole(drawn)),
+            table_bytes: 1 << 30,
+        };
+        comparison.run();
+    }
+
     fn call_contracts(&self) {
         let keys = self.keys.verifying();
         let proof = self.prove(ProofFormat::Evm).unwrap();
@@ -104,6 +115,11 @@ fn a_circuit_of_two_phases_has_the_stock_key_and_proofs_verify_both_ways_and_in_
     assert!(case.circuit.circuit().phases().has_second());
     case.compare_with_stock();
     case.call_contracts();
+}
+
+#[test]
+fn a_gpu_makes_the_processors_proof_of_two_phases() {
+    shuffle(SHUFFLED).compare_with_a_gpu();
 }
 
 #[test]

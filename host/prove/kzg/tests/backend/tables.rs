@@ -25,6 +25,7 @@ fn it_has_the_key_of_plain_keygen_and_stock_halo2_and_contracts_take_its_proofs(
     let circuit = Arc::new(native::check::<Plugin>("{}").unwrap());
     let witness = native::witness::<Plugin>("{}", INPUT).unwrap();
     let params = Arc::new(Params::make_forgeable(circuit.shape().k).unwrap());
+    crate::gpu::compare(&circuit, &params, &witness);
     let proving = ProvingKeys::new(circuit, Arc::clone(&params)).unwrap();
     let (keys, plain) = (
         proving.verifying(),
