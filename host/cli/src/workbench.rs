@@ -5,7 +5,8 @@ use std::time::Duration;
 use anyhow::Context as _;
 use aureole_store::Depot;
 use aureole_worker_engine::{
-    ChildCommand, Provers, ProversConfig, Sandboxes, SandboxesConfig, Setup, cores, memory_bytes,
+    ChildCommand, GpuSettings, Gpus, Provers, ProversConfig, Sandboxes, SandboxesConfig, Setup,
+    cores, memory_bytes,
 };
 
 use crate::cache::{cache_dir, imported_dir, or_temporary, params_dir};
@@ -44,7 +45,7 @@ impl Workbench {
         let folder = tempfile::tempdir().context("could not create a temporary folder")?;
         let depot = Depot::open_temporary(&folder.path().join("depot"))?;
         let command = ChildCommand::current().context("could not find the path of this program")?;
-        let provers = || {
+        let provers = |gpus: Gpus| {
             let mut config =
                 ProversConfig::new(command.clone(), or_temporary(params_dir())?, cores());
             config.ceremony_dir = or_temporary(imported_dir())?;
@@ -54,6 +55,8 @@ impl Workbench {
                 (config.keys_dir, config.key_files_bytes) =
                     (cache.join("proving-keys"), KEY_FILES_BYTES);
             }
+            let code_dir = cache_dir().unwrap_or_else(|_| folder.path().to_owned());
+            config.gpus = GpuSettings::new(gpus, Gpus::K_MIN, code_dir.join("gpu-code"));
             match purpose {
                 Purpose::Trial => config.setup = Setup::Unsafe,
                 Purpose::Real => {
@@ -82,8 +85,8 @@ impl Workbench {
         };
         Ok(Self {
             sandboxes,
-            provers: provers()?,
-            verifier: provers()?,
+            provers: provers(Gpus::All)?,
+            verifier: provers(Gpus::None)?,
             depot: depot.clone(),
             _folder: folder,
         })

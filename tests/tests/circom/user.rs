@@ -27,7 +27,12 @@ impl User {
 
     /// With a node that needs no ceremony's file.
     pub(crate) fn with_node() -> anyhow::Result<Self> {
+        Self::with_configured_node("")
+    }
+
+    pub(crate) fn with_configured_node(config: &str) -> anyhow::Result<Self> {
         let node = Node::start_with(Options {
+            config: config.to_owned(),
             unsafe_setup: true,
             ..Options::default()
         })?;
@@ -35,6 +40,13 @@ impl User {
             node: Some(node),
             ..Self::alone()?
         })
+    }
+
+    /// The page of its node's metrics.
+    pub(crate) fn metrics(&self) -> anyhow::Result<String> {
+        let url = self.node.as_ref().context("no node")?.metrics_url()?;
+        let page = aureole_tests::http::get(url.trim_end_matches("/metrics"), "/metrics")?;
+        Ok(String::from_utf8(page.body)?)
     }
 
     pub(crate) fn path(&self) -> &Path {

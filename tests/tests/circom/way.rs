@@ -33,6 +33,19 @@ fn circoms_output_becomes_a_plugin_whose_proof_a_contract_accepts() -> anyhow::R
 }
 
 #[test]
+fn a_gpu_proves_it_too() -> anyhow::Result<()> {
+    let config =
+        "[metrics]\nlisten = \"127.0.0.1:0\"\n[worker]\ngpus = \"emulated\"\ngpu_k_min = 1\n";
+    let user = User::with_configured_node(config)?;
+    let r1cs = user.build("shapes", Compiler::USUAL)?;
+    user.run("plugin upload shapes.wasm")?.text()?;
+    user.prove_as_circom_does("shapes", &r1cs)?;
+    let metrics = user.metrics()?;
+    assert!(metrics.contains("device=\"gpu\"") && !metrics.contains("device=\"cpu\""));
+    Ok(())
+}
+
+#[test]
 fn the_source_is_enough_where_circom_is_installed_and_gives_the_same_plugin() -> anyhow::Result<()>
 {
     let user = User::alone()?;

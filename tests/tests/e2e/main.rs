@@ -34,6 +34,7 @@ mod foreign;
 mod foundry;
 mod gateway;
 mod generated;
+mod gpu;
 mod grpc;
 mod keys;
 mod meaning;

@@ -119,10 +119,14 @@ fn serve(kind: Kind) -> Result<(), String> {
                 prepares_next,
                 limits,
                 setup,
+                gpus,
             },
         ) => {
             let backends = Backends::open(&params_dir, &ceremony_dir, setup, options);
-            let backends = backends.map_err(|error| error.to_string())?;
+            let mut backends = backends.map_err(|error| error.to_string())?;
+            if let Some(settings) = gpus {
+                backends = backends.with_gpus(&settings.gpus, settings.k_min);
+            }
             let settings = prover::Settings {
                 threads: usize::try_from(threads).unwrap_or(1).max(1),
                 limits,

@@ -13,6 +13,7 @@ use aureole_prover::{
 use aureole_runtime::Description;
 use serde::{Deserialize, Serialize};
 
+use crate::gpus::GpuSettings;
 use crate::lent::{SharedFile, SharedMemorySlices};
 use crate::limits::TIMEOUT_WORK;
 use crate::problem::Problem;
@@ -199,6 +200,7 @@ pub(crate) enum Reply {
         check_micros: u64,
         keygen_micros: u64,
         prove_micros: u64,
+        is_from_gpu: bool,
     },
     /// The witness satisfies the circuit. One blob: its public inputs.
     Checked,
@@ -221,6 +223,8 @@ pub(crate) struct Usage {
     pub(crate) warm: Vec<Key>,
     /// Bytes of those keys.
     pub(crate) warm_bytes: u64,
+    /// What has gone wrong with its GPU meanwhile.
+    pub(crate) gpu_problems: Vec<String>,
 }
 
 /// A digest as hex, the key of a child's tables.
@@ -292,6 +296,9 @@ pub(crate) enum Role {
         prepares_next: bool,
         limits: CircuitLimits,
         setup: Setup,
+        /// Without them the process never loads a GPU's driver.
+        #[serde(default)]
+        gpus: Option<Box<GpuSettings>>,
     },
 }
 

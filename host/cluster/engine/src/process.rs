@@ -130,6 +130,10 @@ impl Process {
             true => Some(SPAWNING.lock().await),
             false => None,
         };
+        let gpus = match &start.role {
+            Role::Prover { gpus, .. } => gpus.as_deref(),
+            _ => None,
+        };
         let mut child = Command::new(command.executable())
             .arg0(&command.program)
             .args(&command.args)
@@ -138,6 +142,7 @@ impl Process {
             .env_clear()
             .envs(DEGREE_MAX)
             .envs(LARGE_BLOCKS)
+            .envs(gpus.iter().flat_map(|gpus| gpus.variables()))
             .env(ARITHMETIC, aureole_prover::arithmetic())
             // Ctrl-C at a terminal goes to the whole process group, but only the node decides when
             // to drain.
@@ -232,7 +237,12 @@ impl Process {
             match frame::receive(&mut self.stdout).await? {
                 (Reply::Stage(stage), _) => on_reply(Progress::Stage(stage)),
                 (Reply::Params { k }, _) => on_reply(Progress::Params(k)),
-                (Reply::Usage(usage), _) => on_reply(Progress::Usage(usage)),
+                (Reply::Usage(usage), _) => {
+                    for problem in &usage.gpu_problems {
+                        tracing::warn!(problem, "a prover has trouble with a GPU");
+                    }
+                    on_reply(Progress::Usage(usage));
+                }
                 (Reply::Spent { micros }, _) => processor_time::add(micros),
                 (Reply::NeedThreads, _) if self.kind == Kind::Prover => {
                     let threads = self.cores.upgrade().map(|share| share.threads());

@@ -66,6 +66,8 @@ pub struct Proved {
     pub keygen: Duration,
     /// Time for the proof.
     pub prove: Duration,
+    /// Whether a GPU has made it.
+    pub is_from_gpu: bool,
     /// The process's peak resident memory meanwhile, keys included; 0 if the system does not report
     /// it.
     pub peak_bytes: u64,
@@ -104,6 +106,7 @@ impl Provers {
                 verifies_only: config.verifies_only,
                 limits: config.limits,
                 setup: config.setup,
+                gpus: config.gpus.clone().map(Box::new),
             },
         };
         let pool = Pool::new(config.command.clone(), Kind::Prover, start, config.size);

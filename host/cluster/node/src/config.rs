@@ -18,7 +18,7 @@ mod webhooks;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use aureole_prover::{K_MAX, ProverKind};
+use aureole_prover::{Gpus, K_MAX, ProverKind};
 use serde::{Deserialize, Serialize};
 
 pub use access::{Access, TokenIssuer};
@@ -98,6 +98,10 @@ pub struct Worker {
     pub threads: u32,
     /// The code that makes proofs.
     pub prover: ProverKind,
+    /// The GPUs that prove circuits over BN254.
+    pub gpus: Gpus,
+    /// The smallest k that is proved on a GPU.
+    pub gpu_k_min: u32,
     /// Bytes of tables of fixed bases in each prover process, as a part of `memory_bytes`.
     pub table_bytes: u64,
     /// Memory limit of the provers, in bytes. 0 means the memory of the machine or container, minus
@@ -251,6 +255,8 @@ impl Default for Worker {
             slots: 0,
             threads: 0,
             prover: ProverKind::default(),
+            gpus: Gpus::default(),
+            gpu_k_min: Gpus::K_MIN,
             table_bytes: aureole_worker::ProversConfig::TABLE_BYTES_OF_WORKER,
             memory_bytes: 0,
             // A key of the k = 14 planning shape takes about 60 MB: some thirty circuits stay warm.

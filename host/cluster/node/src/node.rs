@@ -23,7 +23,9 @@ use std::time::Duration;
 use aureole_relay::{AuthCache, Coordinators, Relay};
 use aureole_store::SharedBlobs;
 use aureole_telemetry::Meters;
-use aureole_worker::{ChildCommand, ProversConfig, SandboxesConfig, Setup, Worker, cores};
+use aureole_worker::{
+    ChildCommand, GpuSettings, ProversConfig, SandboxesConfig, Setup, Worker, cores,
+};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -475,6 +477,8 @@ fn provers_config(config: &Config) -> Result<ProversConfig, StartError> {
     };
     provers.shares_cores = slots == 0;
     provers.prover = config.worker.prover;
+    let (gpus, code_dir) = (config.worker.gpus.clone(), config.data_dir.join("gpu-code"));
+    provers.gpus = GpuSettings::new(gpus, config.worker.gpu_k_min, code_dir);
     provers.table_bytes = config.worker.table_bytes;
     provers.key_cache_bytes = config.worker.key_cache_bytes;
     provers.hang_timeout = config.limits.hang_timeout();

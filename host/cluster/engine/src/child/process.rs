@@ -143,7 +143,12 @@ pub(super) fn limit(start: &Start) -> Result<(), String> {
     let addresses = start.memory_bytes.saturating_add(reserved);
     // macOS refuses a limit below what a process has mapped at its start, which is hundreds of GiB.
     if !cfg!(target_os = "macos") {
-        lower(Resource::As, addresses, addresses)?;
+        // A GPU's driver reserves addresses for twice the card's memory. They do not count as data.
+        let resource = match start.role {
+            Role::Prover { gpus: Some(_), .. } => Resource::Data,
+            _ => Resource::As,
+        };
+        lower(resource, addresses, addresses)?;
     }
     Ok(())
 }

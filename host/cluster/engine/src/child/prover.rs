@@ -126,6 +126,7 @@ impl Prover {
             peak_bytes: peak_bytes(),
             warm: warm.map(|digest| Key(digest.0)).collect(),
             warm_bytes: self.backends.warm_bytes(),
+            gpu_problems: self.backends.take_gpu_problems(),
         }));
     }
 
@@ -448,6 +449,7 @@ impl Prover {
             check_micros: micros(checked),
             keygen_micros: micros(proof.timings.keys),
             prove_micros: micros(proof.timings.values.saturating_add(proof.timings.prove)),
+            is_from_gpu: !stock && self.backend(circuit)?.is_on_card(circuit),
         };
         Ok((reply, vec![proof.bytes, public_inputs]))
     }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use aureole_prover::{KeyFiles, Options, ProverKind};
 
+use crate::gpus::GpuSettings;
 use crate::limits::{HANG_TIMEOUT, VERIFYING_KEYS_BYTES_MIN};
 use crate::message::{CircuitLimits, Setup};
 use crate::process::ChildCommand;
@@ -28,6 +29,8 @@ pub struct ProversConfig {
     pub cores: u32,
     /// The code that makes proofs.
     pub prover: ProverKind,
+    /// The GPUs that it may use. By default there are none.
+    pub gpus: Option<GpuSettings>,
     /// Folder of the public parameters.
     pub params_dir: PathBuf,
     /// Folder of a ceremony's parameters, which proofs for Ethereum are made with.
@@ -83,6 +86,7 @@ impl ProversConfig {
             shares_cores: false,
             cores: crate::cores(),
             prover: ProverKind::default(),
+            gpus: None,
             keys_dir: params_dir.join("keys"),
             key_files_bytes: 0,
             ceremony_dir: params_dir.join("bn254"),
@@ -109,9 +113,10 @@ impl ProversConfig {
     /// Makes these verifiers. Their key cache holds verifying keys, and they make a key while they
     /// go on verifying the proofs of other circuits.
     #[must_use]
-    pub const fn for_verifying(mut self) -> Self {
+    pub fn for_verifying(mut self) -> Self {
         self.verifies_only = true;
         self.table_bytes = 0;
+        self.gpus = None;
         self
     }
 

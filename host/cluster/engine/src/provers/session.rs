@@ -241,6 +241,7 @@ impl Session {
                     check_micros,
                     keygen_micros,
                     prove_micros,
+                    is_from_gpu,
                 },
                 Ok(blobs),
             ) => {
@@ -251,6 +252,7 @@ impl Session {
                     check: Duration::from_micros(check_micros),
                     keygen: Duration::from_micros(keygen_micros),
                     prove: Duration::from_micros(prove_micros),
+                    is_from_gpu,
                     peak_bytes: self.lease.peak_bytes(),
                 }))
             }

@@ -24,6 +24,8 @@ struct Families {
     /// Three caches, two results.
     caches: IntCounterVec,
     fallbacks: IntCounter,
+    /// Two devices.
+    proofs: IntCounterVec,
 }
 
 /// How an attempt ended on its worker.
@@ -101,6 +103,14 @@ impl WorkerMeters {
                 &[],
             )?
             .with_label_values::<&str>(&[]),
+            proofs: counters(
+                registry,
+                (
+                    "aureole_worker_proofs_total",
+                    "Proofs that this worker has made, on a GPU or on the processor.",
+                ),
+                &["device"],
+            )?,
         };
         Ok(Self(Some(Arc::new(families))))
     }
@@ -125,6 +135,13 @@ impl WorkerMeters {
         if let Some(families) = &self.0 {
             families.fallbacks.inc();
         }
+    }
+
+    /// Counts a proof by the device that made it.
+    pub fn proved(&self, is_from_gpu: bool) {
+        let Some(families) = &self.0 else { return };
+        let labels = [if is_from_gpu { "gpu" } else { "cpu" }];
+        families.proofs.with_label_values(&labels).inc();
     }
 
     /// Counts the time of a stage.

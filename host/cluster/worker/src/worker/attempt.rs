@@ -273,6 +273,7 @@ async fn prove(
         },
     };
     context.config.meters.looked("keys", warm);
+    context.config.meters.proved(proved.is_from_gpu);
     let proof = as_stored(key, &input_key, proved.proof)?;
     let public_inputs = as_stored(key, &input_key, proved.public_inputs)?;
     let (proof, public_inputs) =

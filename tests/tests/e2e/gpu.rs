@@ -1,0 +1,117 @@
+//! A worker with a GPU. The GPU is the emulated one, which runs the same kernels.
+
+use std::fs;
+
+use aureole_client::rest::{Task, TaskRequest};
+use aureole_tests::{Node, Options, eventually, fixture, http, plugin};
+use serde_json::{Value, json};
+
+fn node(worker: &str) -> anyhow::Result<Node> {
+    Node::start_with(Options {
+        config: format!("[metrics]\nlisten = \"127.0.0.1:0\"\n[worker]\n{worker}\n"),
+        log: "info",
+        unsafe_setup: true,
+        through: ["env", "CUDA_VISIBLE_DEVICES=3", "PGPASSWORD=secret"]
+            .map(String::from)
+            .into(),
+        ..Options::default()
+    })
+}
+
+async fn submit(node: &Node, request: Value) -> anyhow::Result<Task> {
+    let request: TaskRequest = serde_json::from_value(request)?;
+    Ok(node.client()?.submit(&request).await?)
+}
+
+async fn prove(node: &Node, request: Value) -> anyhow::Result<Task> {
+    node.done(&submit(node, request).await?.id).await
+}
+
+fn preimage() -> Value {
+    json!({"plugin": "preimage-evm", "input": {"message": ["1", "2"]}})
+}
+
+/// The proofs that the worker has made on a GPU and on the processor.
+fn proofs(node: &Node) -> anyhow::Result<[u64; 2]> {
+    let base = node.metrics_url()?.trim_end_matches("/metrics");
+    let page = String::from_utf8(http::get(base, "/metrics")?.body)?;
+    Ok(["gpu", "cpu"].map(|device| {
+        let name = format!("aureole_worker_proofs_total{{device=\"{device}\"}} ");
+        let count = page
+            .lines()
+            .find_map(|line| line.strip_prefix(&name)?.parse().ok());
+        count.unwrap_or(0)
+    }))
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn a_gpu_proves_over_bn254_and_only_its_provers_get_the_drivers_variables()
+-> anyhow::Result<()> {
+    let node = node("gpus = \"emulated\"\ngpu_k_min = 1")?;
+    let node = node.having(&["preimage", "preimage-evm"]).await?;
+    prove(&node, preimage()).await?;
+    prove(
+        &node,
+        json!({"plugin": "preimage", "input": aureole_tests::preimage_input(1)}),
+    )
+    .await?;
+    assert_eq!(proofs(&node)?, [1, 1]);
+
+    let mut with_driver = 0;
+    for child in node.children()? {
+        let read = |file| fs::read_to_string(format!("/proc/{}/{file}", child.id));
+        let (Ok(variables), Ok(limits)) = (read("environ"), read("limits")) else {
+            continue;
+        };
+        assert!(!variables.contains("secret"));
+        if variables.contains("CUDA_VISIBLE_DEVICES=3\0") {
+            assert!(child.is_prover() && variables.contains("CUDA_CACHE_PATH="));
+            let data = limits
+                .lines()
+                .find(|line| line.starts_with("Max data size"));
+            assert!(
+                data.is_some_and(|line| !line.contains("unlimited")),
+                "{limits}"
+            );
+            with_driver += 1;
+        }
+    }
+    assert!(with_driver > 0);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_small_circuit_stays_on_the_processor() -> anyhow::Result<()> {
+    let node = node("gpus = \"emulated\"")?;
+    node.upload(plugin("preimage-evm")?).await?;
+    prove(&node, preimage()).await?;
+    assert_eq!(proofs(&node)?, [0, 1]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_card_that_is_missing_costs_no_attempt_and_the_log_says_why() -> anyhow::Result<()> {
+    let node = node("gpus = [99]\ngpu_k_min = 1")?;
+    node.upload(plugin("preimage-evm")?).await?;
+    assert_eq!(prove(&node, preimage()).await?.attempts.len(), 1);
+    assert_eq!(proofs(&node)?, [0, 1]);
+    let is_logged = async || Ok(node.log()?.contains("GPU 99 is not used").then_some(()));
+    eventually("the warning", is_logged).await
+}
+
+#[tokio::test]
+async fn it_proves_halo2_eccs_signature_and_a_circuit_of_two_phases() -> anyhow::Result<()> {
+    let node = node("gpus = \"emulated\"\ngpu_k_min = 1")?;
+    node.upload(fixture("shuffle")?).await?;
+    let input = json!({"hidden": [4, 2, 1, 3], "shown": [1, 2, 3, 4]});
+    prove(&node, json!({"plugin": "shuffle", "input": input})).await?;
+    node.upload(fixture("base")?).await?;
+    prove(
+        &node,
+        json!({"plugin": "base", "params": {"work": "ecdsa"}, "input": {"secret": 3}}),
+    )
+    .await?;
+    assert_eq!(proofs(&node)?, [2, 0]);
+    Ok(())
+}
