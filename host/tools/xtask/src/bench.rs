@@ -6,6 +6,7 @@
 //! `prove` is a workspace of its own, because it builds the peers.
 
 mod browser;
+mod gpu;
 mod page;
 mod provers;
 mod stamp;
@@ -53,6 +54,8 @@ enum Verb {
         /// Measure only these circuits
         cases: Vec<String>,
     },
+    /// Builds a folder that times our prover on a GPU, compared with `halo2-axiom-gpu` and with the processor
+    Gpu(gpu::Options),
     #[command(flatten)]
     Table(Table),
     #[command(flatten)]
@@ -198,6 +201,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
             let mut peers = Command::new(workspace.join(PEERS));
             return last_line(workspace, peers.arg("earlier").arg(program).args(cases)).map(drop);
         }
+        Some(Verb::Gpu(options)) => return gpu::run(workspace, options),
         Some(Verb::Table(table)) => return table.run(workspace, setup),
         Some(Verb::One(bench)) => vec![bench.clone()],
         None => all(options.quick),

@@ -67,6 +67,8 @@ enum Part {
     Macos,
     /// Write the manual to target/book
     Book,
+    /// Assemble the kernels for GPUs with NVIDIA's tools, which come from conda-forge
+    Ptx,
 }
 
 /// Runs the lints, the fast ones first.
@@ -83,6 +85,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         Part::Outside => outside(workspace),
         Part::Macos => for_macos(workspace),
         Part::Book => book(workspace),
+        Part::Ptx => crate::ptx::check(workspace),
     })
 }
 

@@ -21,6 +21,7 @@ mod lint;
 mod modules;
 mod package;
 mod prover;
+mod ptx;
 mod release;
 mod schemathesis;
 mod shell;

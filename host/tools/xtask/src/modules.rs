@@ -1,4 +1,4 @@
-//! `cargo xtask modules`: builds the WebAssembly that the program and the npm packages contain, below `target`.
+//! `cargo xtask modules`: builds the WebAssembly and the PTX that the program and the npm packages contain, below `target`.
 //!
 //! That takes many minutes, so everyday builds take the committed modules, which `cargo xtask release` renews.
 
@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use sha2::{Digest as _, Sha256};
 
-use crate::{prover, shell, tidy, verifier, wasm};
+use crate::{prover, ptx, shell, tidy, verifier, wasm};
 
 /// Makes builds and tests take the modules of this folder in place of the committed ones.
 pub(crate) const VARIABLE: &str = "AUREOLE_MODULES";
@@ -41,6 +41,8 @@ pub(crate) enum Part {
     Prover,
     /// The adapter that each plugin from circom contains
     Circom,
+    /// The kernels for GPUs
+    Gpu,
 }
 
 /// Builds these parts, or all if the list is empty. The others are copied as they are committed.
@@ -62,6 +64,7 @@ pub(crate) fn build(workspace: &Path, parts: &[Part]) -> anyhow::Result<PathBuf>
             Part::Verifier => verifier::build(workspace, &out)?,
             Part::Prover => prover::build(workspace, &out)?,
             Part::Circom => circom_adapter(workspace, &out.join("adapter.wasm"))?,
+            Part::Gpu => ptx::build(workspace, &out)?,
         }
     }
     // An npm package cannot have links. git stores the two equal files once.
@@ -139,7 +142,13 @@ fn zkir_sources(workspace: &Path) -> anyhow::Result<String> {
 // === impl Part ===
 
 impl Part {
-    const ALL: [Self; 4] = [Self::Plugins, Self::Verifier, Self::Prover, Self::Circom];
+    const ALL: [Self; 5] = [
+        Self::Plugins,
+        Self::Verifier,
+        Self::Prover,
+        Self::Circom,
+        Self::Gpu,
+    ];
 
     pub(crate) const fn folder(self) -> &'static str {
         match self {
@@ -147,6 +156,7 @@ impl Part {
             Self::Verifier => "host/verify/page/web",
             Self::Prover => "host/prove/page/web",
             Self::Circom => "host/circom/module",
+            Self::Gpu => "host/gpu/device/module",
         }
     }
 }

@@ -44,6 +44,8 @@ enum Step {
     Prover,
     /// Renew the adapter for circom
     Circom,
+    /// Renew the kernels for GPUs
+    Gpu,
     /// Renew the licences that the image and the pages /verify and /prove carry
     Licences,
     /// Pack the crates
@@ -78,6 +80,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         (Step::Verifier, Part::Verifier),
         (Step::Prover, Part::Prover),
         (Step::Circom, Part::Circom),
+        (Step::Gpu, Part::Gpu),
     ];
     let parts: Vec<_> = parts
         .into_iter()

@@ -85,9 +85,11 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/text", &[]),
     ("host/api", &["json"]),
     ("host/sandbox/runtime", &["files", "ir", "lower"]),
-    ("host/prove/backend", &["files", "ir", "plonk"]),
+    ("host/prove/backend", &["files", "ir", "kernels", "plonk"]),
     ("host/prove/check", &["ir", "audit", "bn254", "backend"]),
     ("host/prove/kernels", &[]),
+    ("host/gpu/kernels", &[]),
+    ("host/gpu/device", &["backend", "gpu-kernels", "kernels"]),
     ("host/prove/plonk", &["ir", "kernels"]),
     ("host/prove/halo2", &["ir", "kernels", "plonk", "openings"]),
     (
@@ -115,7 +117,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ),
     (
         "host/prove/prover",
-        &["ir", "backend", "check", "ipa", "kzg", "midnight"],
+        &["ir", "backend", "check", "gpu", "ipa", "kzg", "midnight"],
     ),
     (
         "host/prove/wasm",

@@ -204,7 +204,7 @@ pub(crate) fn conda(folder: &Path, packages: &[&str]) -> anyhow::Result<()> {
     Ok(fs::write(folder.join("installed"), packages.join(" "))?)
 }
 
-fn has(folder: &Path, packages: &[&str]) -> bool {
+pub(crate) fn has(folder: &Path, packages: &[&str]) -> bool {
     let installed = fs::read_to_string(folder.join("installed"));
     installed.is_ok_and(|installed| installed == packages.join(" "))
 }

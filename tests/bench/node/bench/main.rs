@@ -42,6 +42,12 @@ async fn main() -> anyhow::Result<()> {
     if name == verify::upstream::NAME {
         return verify::upstream::run(arguments);
     }
+    if name == "corpus" {
+        let circuit = arguments.next().context("name a circuit of tests/circom")?;
+        let r1cs = aureole_tests::circom::Compiler::USUAL.corpus(&circuit)?;
+        println!("{}", r1cs.display());
+        return Ok(());
+    }
     if name == "calls" {
         println!("{}", calls::run(&Vec::from_iter(arguments))?);
         return Ok(());

@@ -5,7 +5,8 @@ use std::path::Path;
 use anyhow::Context as _;
 
 /// Dependency, and the crates that may import it outside tests.
-const OWNERS: [(&str, &[&str]); 30] = [
+const OWNERS: [(&str, &[&str]); 31] = [
+    ("cudarc", &["host/gpu/device"]),
     ("wasmtime", &["host/sandbox/runtime"]),
     (
         "wasmparser",
@@ -31,7 +32,12 @@ const OWNERS: [(&str, &[&str]); 30] = [
     ("halo2-wrapped", &["plugins/axiom"]),
     (
         "snark-verifier",
-        &["host/prove/kzg", "tests", "tests/bench/large"],
+        &[
+            "host/prove/kzg",
+            "tests",
+            "tests/bench/gpu",
+            "tests/bench/large",
+        ],
     ),
     ("openraft", &["host/cluster/consensus"]),
     ("sqlx", &["host/cluster/store"]),
