@@ -35,7 +35,7 @@ here=$(dirname "$0")
 . "$here/trial-config.sh"
 
 part=no how=stopped
-left_out=(-path ./code -o -path ./params -o -path ./pid -o -path ./log -o -path ./lost+found -o -path './*/lost+found')
+left_out=(-path ./code -o -path ./gpu-code -o -path ./params -o -path ./pid -o -path ./log -o -path ./lost+found -o -path './*/lost+found')
 while [ $# -gt 0 ]; do
     case $1 in
         --part) part=yes ;;

@@ -15,6 +15,7 @@ pub(crate) const NODE: &[&str] = &[
     "denylist",
     "depot",
     "first-party-plugins*",
+    "gpu-code",
     "log.birth",
     "log.key",
     "proving-keys",
