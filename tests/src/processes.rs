@@ -164,6 +164,14 @@ impl Process {
         Ok(())
     }
 
+    /// Ends it as a fault in native code would (SIGILL). A suspended process ends when it goes on.
+    ///
+    /// # Errors
+    /// When it is gone already.
+    pub fn crash(&self) -> anyhow::Result<()> {
+        send(self.id, Signal::ILL)
+    }
+
     /// Kills it.
     ///
     /// # Errors

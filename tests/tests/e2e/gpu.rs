@@ -1,8 +1,11 @@
 //! A worker with a GPU. The GPU is the emulated one, which runs the same kernels.
 
+#[cfg(target_os = "linux")]
 use std::fs;
 
 use aureole_client::rest::{Task, TaskRequest};
+#[cfg(target_os = "linux")]
+use aureole_tests::Process;
 use aureole_tests::{Node, Options, eventually, fixture, http, plugin};
 use serde_json::{Value, json};
 
@@ -98,6 +101,43 @@ async fn a_card_that_is_missing_costs_no_attempt_and_the_log_says_why() -> anyho
     assert_eq!(proofs(&node)?, [0, 1]);
     let is_logged = async || Ok(node.log()?.contains("GPU 99 is not used").then_some(()));
     eventually("the warning", is_logged).await
+}
+
+/// Ends the only prover while it has a task. Returns where the proofs before and after that were made.
+#[cfg(target_os = "linux")]
+async fn proofs_around(end: fn(&Process) -> anyhow::Result<()>) -> anyhow::Result<[u64; 2]> {
+    let node = node("gpus = \"emulated\"\ngpu_k_min = 1\nslots = 1")?;
+    node.upload(plugin("preimage-evm")?).await?;
+    prove(&node, preimage()).await?;
+    let mut provers = node.children()?;
+    provers.retain(|child| {
+        let variables = fs::read_to_string(format!("/proc/{}/environ", child.id));
+        variables.is_ok_and(|it| it.contains("CUDA_CACHE_PATH="))
+    });
+    provers.iter().try_for_each(Process::pause)?;
+    let (task, client) = (submit(&node, preimage()).await?.id, node.client()?);
+    let has_stage = async || Ok(client.task(&task, std::time::Duration::ZERO).await?.stage);
+    eventually("the attempt", has_stage).await?;
+    for prover in &provers {
+        end(prover)?;
+        prover.resume()?;
+    }
+    node.done(&task).await?;
+    proofs(&node)
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn after_a_crash_of_native_code_the_processor_proves() -> anyhow::Result<()> {
+    assert_eq!(proofs_around(Process::crash).await?, [1, 1]);
+    Ok(())
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn a_prover_that_is_killed_is_replaced_by_one_with_a_gpu() -> anyhow::Result<()> {
+    assert_eq!(proofs_around(Process::kill).await?, [2, 0]);
+    Ok(())
 }
 
 #[tokio::test]

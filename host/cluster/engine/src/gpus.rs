@@ -2,8 +2,10 @@
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use aureole_prover::Gpus;
+use rustix::process::Signal;
 use serde::{Deserialize, Serialize};
 
 /// NVIDIA's driver has one of these files on Linux, and the other under Windows' subsystem for Linux.
@@ -15,6 +17,26 @@ const DRIVER_VARIABLES: [&str; 3] = [
     "CUDA_VISIBLE_DEVICES",
     "CUDA_DEVICE_ORDER",
 ];
+
+/// The signals of a fault in native code, such as the driver's. A limit or a lack of memory causes none of them.
+const NATIVE_FAULTS: [Signal; 4] = [Signal::SEGV, Signal::BUS, Signal::ILL, Signal::FPE];
+
+/// The driver is the machine's, so this holds for all provers that this process starts.
+static DRIVER_HAS_CRASHED: AtomicBool = AtomicBool::new(false);
+
+/// Hears how a prover with a GPU has ended. A driver that crashes would otherwise fail each attempt of a task.
+pub(crate) fn after_crash(signal: Option<i32>) {
+    let is_native = NATIVE_FAULTS.iter().any(|it| Some(it.as_raw()) == signal);
+    if is_native && !DRIVER_HAS_CRASHED.swap(true, Relaxed) {
+        let problem = "a prover with a GPU has crashed, so new provers use the processor until the worker restarts";
+        tracing::warn!(problem, "a prover has trouble with a GPU");
+    }
+}
+
+/// Whether a new prover may use a GPU.
+pub(crate) fn are_trusted() -> bool {
+    !DRIVER_HAS_CRASHED.load(Relaxed)
+}
 
 /// Which GPUs prove which circuits.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -35,8 +35,7 @@ mod unsatisfied;
 mod witness_handle;
 
 pub use activity::{Activity, Hang};
-pub use aureole_prover::Gpus;
-pub use aureole_prover::{CeremonyFile, Contract, ProverKind, USES_CEREMONY, ceremony_files};
+pub use aureole_prover::{CeremonyFile, Contract, Gpus, ProverKind, USES_CEREMONY, ceremony_files};
 pub use capacity::{cores, memory_bytes};
 pub use ceremony::fetch_ceremony;
 pub use error::{Error, ExitReport};

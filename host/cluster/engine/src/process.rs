@@ -119,7 +119,7 @@ impl Process {
     pub(crate) async fn spawn(
         command: &ChildCommand,
         kind: Kind,
-        start: Start,
+        mut start: Start,
     ) -> Result<Self, Error> {
         let failed = |source| Error::Spawn {
             kind,
@@ -130,8 +130,11 @@ impl Process {
             true => Some(SPAWNING.lock().await),
             false => None,
         };
-        let gpus = match &start.role {
-            Role::Prover { gpus, .. } => gpus.as_deref(),
+        let gpus = match &mut start.role {
+            Role::Prover { gpus, .. } => {
+                gpus.take_if(|_| !crate::gpus::are_trusted());
+                gpus.as_deref()
+            }
             _ => None,
         };
         let mut child = Command::new(command.executable())
@@ -267,7 +270,18 @@ impl Process {
 
     /// Whether the child is still running, according to the system.
     pub(crate) fn is_alive(&mut self) -> bool {
-        matches!(self.child.try_wait(), Ok(None))
+        let ended = self.child.try_wait();
+        if let Ok(Some(status)) = ended {
+            // An idle prover makes tables and masks on its GPU.
+            self.note_end(std::os::unix::process::ExitStatusExt::signal(&status));
+        }
+        matches!(ended, Ok(None))
+    }
+
+    fn note_end(&self, signal: Option<i32>) {
+        if matches!(self.start.role, Role::Prover { gpus: Some(_), .. }) {
+            crate::gpus::after_crash(signal);
+        }
     }
 
     /// Whether an error leaves the child usable: it answered, and the answer was a refusal.
@@ -308,6 +322,7 @@ impl Process {
             },
             FrameError::Closed | FrameError::Io(_) => {
                 let seen = self.post_mortem().await;
+                self.note_end(seen.signal);
                 if seen.ran_out_of_memory() {
                     Error::OutOfMemory {
                         kind,
