@@ -29,7 +29,7 @@ pub struct ProversConfig {
     pub cores: u32,
     /// The code that makes proofs.
     pub prover: ProverKind,
-    /// The GPUs that it may use. By default there are none.
+    /// The GPUs that the provers may use. By default only the processor proves.
     pub gpus: Option<GpuSettings>,
     /// Folder of the public parameters.
     pub params_dir: PathBuf,
