@@ -34,7 +34,7 @@ pub fn npm_folder(
         fs::write(folder.join(name), text)?;
     }
     let npm = Command::new("npm")
-        .args(["install", "--silent", "--no-audit", "--no-fund"])
+        .args(["install", "--loglevel=error", "--no-audit", "--no-fund"])
         .args(["--save-exact", "--ignore-scripts", "--legacy-peer-deps"])
         .args(packages)
         .current_dir(&folder)
