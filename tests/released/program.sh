@@ -7,7 +7,7 @@
 # once. That takes as long as a first build of this checkout.
 set -euo pipefail
 
-commit=391c729e
+commit=839750ae
 
 if [ -n "${AUREOLE_RELEASED:-}" ]; then
     [ -f "$AUREOLE_RELEASED" ] || { echo "AUREOLE_RELEASED names $AUREOLE_RELEASED, which is no file" >&2; exit 1; }

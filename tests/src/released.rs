@@ -11,16 +11,20 @@
 //! - [`Caller::record_applied`] and [`Caller::apply`] cover the file of `aureole apply`, and spare circuits.
 //! - [`record_ballot`] and [`check_ballot`] cover a vote's files.
 //! - [`record_revocations`] and [`revocations`] cover revoked certificates and join tokens.
+//! - [`Caller::record_labelled`] covers labels and erasures.
+//! - [`record_circom`] and [`check_circom`] cover a plugin from circom, and its key file.
 //! - [`lost()`] is the one comparison: everything in the old document is still in the new one.
 
 mod applied;
 mod ballot;
+mod circom;
 mod components;
 mod ethereum;
 mod facts;
 mod interfaces;
 mod keepsakes;
 mod kept;
+mod labelled;
 mod lost;
 mod openapi;
 mod outline;
@@ -31,6 +35,7 @@ mod stored;
 mod story;
 
 pub use ballot::{check_ballot, record_ballot};
+pub use circom::{check_circom, record_circom};
 pub use components::{check_components, record_components};
 pub use ethereum::import as import_ceremony;
 pub use facts::Caller;

@@ -11,7 +11,7 @@ use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout};
 use aureole_tests::released::{
     Caller, LocalPaths, ReleasedData, WEBHOOKS, import_ceremony, of_node, of_program, of_sources,
-    record_ballot, record_components, record_revocations, record_sealed, record_stored, releases,
+    record_ballot, record_circom, record_components, record_revocations, record_sealed, record_stored, releases,
 };
 use aureole_tests::{KEY, Node, Options, binary, params_dir};
 
@@ -35,6 +35,7 @@ async fn main() -> anyhow::Result<()> {
         match name.as_str() {
             "components" => local(&file, record_components).await?,
             "ballot" => local(&file, record_ballot).await?,
+            "circom" => local(&file, record_circom).await?,
             "store" => stored(&file).await?,
             "sealed" => sealed(&file).await?,
             "node" => {
@@ -54,20 +55,26 @@ async fn main() -> anyhow::Result<()> {
             "cluster" => {
                 let postgres = Postgres::start()?;
                 let archive = Some(postgres.database()?);
-                cluster(&file, archive, async |cluster, admin, kept| {
+                cluster(&file, archive, true, async |cluster, admin, kept| {
                     import_ceremony(&cluster.server("c1")?.data_dir().join("params"))?;
                     admin.prove_for_ethereum(kept).await
                 })
                 .await?
             }
             "revoked" => {
-                cluster(&file, None, async |cluster, _, kept| {
+                cluster(&file, None, false, async |cluster, _, kept| {
                     record_revocations(cluster, kept)
                 })
                 .await?
             }
+            "copies" => {
+                cluster(&file, None, true, async |_, admin, _| {
+                    admin.record_labelled().await
+                })
+                .await?
+            }
             _ => bail!(
-                "unknown archive `{name}`: give components, ballot, store, sealed, node, applied, cluster or revoked"
+                "unknown archive `{name}`: give components, ballot, circom, store, sealed, node, applied, cluster, revoked or copies"
             ),
         }
     }
@@ -136,16 +143,18 @@ async fn node(
     kept.pack(out)
 }
 
-/// Writes the data of three coordinators, with or without an archive in PostgreSQL. `more` adds to it.
+/// Writes the data of three coordinators, with or without an archive in PostgreSQL. With `archives_early`, most
+/// tasks leave the ledger at once. `more` adds to it.
 async fn cluster(
     out: &Path,
     archive: Option<String>,
+    archives_early: bool,
     more: impl AsyncFn(&Cluster, &Caller, &Path) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let kept = ReleasedData::new().await?;
-    let section = archive.as_ref().map_or_else(String::new, |url| {
-        format!("[archive]\nurl = \"{url}\"\nledger_tasks = 5\n")
-    });
+    let mut section = "[archive]\n".to_owned();
+    section.extend(archive.iter().map(|url| format!("url = \"{url}\"\n")));
+    section.extend(archives_early.then_some("ledger_tasks = 5\n"));
     let layout = Layout {
         workers: 1,
         lasting: true,

@@ -14,7 +14,7 @@ use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout, Recorded};
 use aureole_tests::linear::History;
 use aureole_tests::released::{
-    Caller, LocalPaths, RECEIVER, ReleasedData, SealedNode, TENANT, check_ballot, check_components,
+    Caller, LocalPaths, RECEIVER, ReleasedData, SealedNode, TENANT, check_ballot, check_circom, check_components,
     check_stored, lost, releases, revocations,
 };
 use aureole_tests::{
@@ -45,6 +45,17 @@ release!(of_108a77f7: a_node_opens_and_its_file_of_apply_still_applies);
 release!(of_8a44db60: a_node_opens_and_a_tenant_gets_its_proof_back, a_vote_goes_on);
 release!(of_f8e5762a: a_node_opens_and_a_tenant_gets_its_proof_back, its_audit_file_still_accepts);
 release!(of_391c729e: a_cluster_without_a_database_opens_and_keeps_its_revocations);
+release!(of_839750ae: a_cluster_keeps_its_history_labels_and_erasures, a_circom_plugin_proves_under_its_key_file);
+
+async fn a_cluster_keeps_its_history_labels_and_erasures(release: &Path) -> anyhow::Result<()> {
+    let kept = ReleasedData::open(&release.join("copies.tar.xz")).await?;
+    reopened_cluster(&kept, None).await.map(drop)
+}
+
+async fn a_circom_plugin_proves_under_its_key_file(release: &Path) -> anyhow::Result<()> {
+    let kept = ReleasedData::open(&release.join("circom.tar.xz")).await?;
+    check_circom(kept.path())
+}
 
 async fn its_audit_file_still_accepts(release: &Path) -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
