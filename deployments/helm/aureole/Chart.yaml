@@ -2,6 +2,6 @@ apiVersion: v2
 name: aureole
 description: A self-hosted proving platform for halo2; coordinators, gateways, workers.
 type: application
-version: 0.2.0
-appVersion: 0.2.0
+version: 0.3.0
+appVersion: 0.3.0
 kubeVersion: ">=1.27.0-0"

@@ -12,7 +12,7 @@ images:
   # Where you keep the image, and which version.
   - name: aureole
     newName: aureole
-    newTag: 0.2.0
+    newTag: 0.3.0
 patches:
   - target: {kind: HorizontalPodAutoscaler, name: aureole-gateway}
     patch: |-

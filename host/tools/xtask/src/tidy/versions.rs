@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 /// The versions of the commits in `tests/released/`.
-const RELEASED: [&str; 5] = ["0.1.0", "0.1.1", "0.1.2", "0.1.3", "0.1.4"];
+const RELEASED: [&str; 6] = ["0.1.0", "0.1.1", "0.1.2", "0.1.3", "0.1.4", "0.2.0"];
 
 /// Crates below `host/` that are not ours to number: the patches have the versions of the crates that they replace.
 const PATCHES: &str = "host/prove/patch/";
