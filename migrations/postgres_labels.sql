@@ -1,8 +1,8 @@
 -- The labels in the tasks' documents, each as `name=value`. The task's tenant and the time of its
 -- submission stand here too, so that a page costs what it shows.
 --
--- This is no numbered migration, because a coordinator of 0.1.4 must still start during an upgrade.
--- A foreign key would keep `pg_restore --clean` of that release's dump from replacing `tasks`. So the
+-- This is no numbered migration, because a coordinator of 0.2.0 must still start during an upgrade.
+-- A foreign key would keep `pg_restore --clean` of an older release's dump from replacing `tasks`. So the
 -- program removes a task's labels itself.
 CREATE TABLE IF NOT EXISTS task_labels (
     task  text COLLATE "C" NOT NULL,

@@ -19,10 +19,6 @@ use std::fmt;
 #[path = "generated/aureole.internal.v1.rs"]
 pub mod v1;
 
-/// Every worker lists these among its `backends`. They name no backend, but a leader of 0.1.4 takes a worker without
-/// them for an older one.
-pub const WORKER_MARKS: [&str; 3] = ["together", "ceremonies", "progress"];
-
 /// The metadata of a `Progress` call that offers a key.
 const OFFERED_KEY: &str = "aureole-key-bin";
 

@@ -11,7 +11,8 @@ use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout};
 use aureole_tests::released::{
     Caller, LocalPaths, ReleasedData, WEBHOOKS, import_ceremony, of_node, of_program, of_sources,
-    record_ballot, record_circom, record_components, record_revocations, record_sealed, record_stored, releases,
+    record_ballot, record_circom, record_components, record_revocations, record_sealed,
+    record_stored, releases,
 };
 use aureole_tests::{KEY, Node, Options, binary, params_dir};
 

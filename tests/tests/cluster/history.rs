@@ -253,50 +253,6 @@ async fn an_erased_task_leaves_every_disk_and_a_shared_blob_stays_for_its_other_
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "builds the released program, unless AUREOLE_RELEASED names it"]
-async fn an_upgrade_refuses_labels_and_erasures_until_it_is_over() -> anyhow::Result<()> {
-    let layout = Layout {
-        program: Some(released_binary()?),
-        ..layout("")
-    };
-    rounds(layout, async |cluster, _| {
-        let old = prove(cluster, 1..2)
-            .await?
-            .into_keys()
-            .next()
-            .context("no task")?;
-        let body = serde_json::to_string(&labelled("7")?)?;
-        let requests = [
-            ("/api/v1/tasks".to_owned(), &*body),
-            (format!("/api/v1/tasks/{old}/erase"), ""),
-        ];
-        for name in cluster.coordinators() {
-            // `c1` is upgraded first. It relays to an old leader, and then leads old members.
-            for leader in ["c3", "c1"].into_iter().filter(|_| name == "c2") {
-                cluster.hand_over(leader).await?;
-                for (path, body) in &requests {
-                    let refused = http::post_json(cluster.url("c1")?, path, body)?.json()?;
-                    ensure!(refused["code"] == "node.upgrading", "{refused}");
-                }
-            }
-            let server = cluster.server_mut(&name)?;
-            server.stop(END)?;
-            server.switch_to(None);
-            cluster.start_server(&name)?;
-            cluster.ready().await?;
-        }
-        for (path, body) in &requests {
-            eventually("the cluster's new level", || async {
-                Ok((http::post_json(cluster.url("c1")?, path, body)?.status < 300).then_some(()))
-            })
-            .await?;
-        }
-        Ok(())
-    })
-    .await
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn the_history_moves_into_an_empty_postgres_database() -> anyhow::Result<()> {
     let postgres = Postgres::start()?;
     rounds(layout(""), async |cluster, _| {
@@ -324,14 +280,12 @@ async fn the_history_moves_into_an_empty_postgres_database() -> anyhow::Result<(
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "builds the released program, unless AUREOLE_RELEASED names it"]
-async fn an_upgrade_with_a_full_ledger_goes_on_proving_and_keeps_every_proof() -> anyhow::Result<()>
-{
+async fn an_upgrade_goes_on_proving_and_keeps_every_proof() -> anyhow::Result<()> {
     let layout = Layout {
         program: Some(released_binary()?),
         ..layout("")
     };
     rounds(layout, async |cluster, _| {
-        // The released program keeps exactly these three.
         let mut proofs = prove(cluster, 1..4).await?;
         for (name, input) in cluster.coordinators().into_iter().zip(4..) {
             let server = cluster.server_mut(&name)?;

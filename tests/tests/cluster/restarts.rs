@@ -53,7 +53,7 @@ async fn an_upgrade_from_the_released_program_stores_and_elects_with_either_lead
         ..Layout::default()
     };
     rounds(layout, async |cluster, random| {
-        // Every majority has a member of the released program, which takes no blob in parts.
+        // Every majority has a member of the released program.
         for name in ["c1", "w1"] {
             let server = cluster.server_mut(name)?;
             server.stop(END)?;

@@ -14,8 +14,8 @@ use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout, Recorded};
 use aureole_tests::linear::History;
 use aureole_tests::released::{
-    Caller, LocalPaths, RECEIVER, ReleasedData, SealedNode, TENANT, check_ballot, check_circom, check_components,
-    check_stored, lost, releases, revocations,
+    Caller, LocalPaths, RECEIVER, ReleasedData, SealedNode, TENANT, check_ballot, check_circom,
+    check_components, check_stored, lost, releases, revocations,
 };
 use aureole_tests::{
     Native, Node, Options, PATIENCE, Receiver, cli, eventually, params_dir, preimage_input,

@@ -15,7 +15,7 @@ codes! {
         "Try again after Retry-After.";
     UPGRADING = "node.upgrading", 503, "a coordinator or worker still has an earlier version",
         "The request needs a feature that a coordinator or worker does not have yet. The detail says which.",
-        "Ask the operator to upgrade or remove it. Other requests work meanwhile, unless a coordinator is older than 0.1.4.";
+        "Ask the operator to upgrade or remove it. Other requests work meanwhile, unless a coordinator is older than 0.2.0.";
     STORAGE = "node.storage", 503, "the node's storage does not answer",
         "The disk or the object store is full or has failed.",
         "Try again. If it lasts, ask the operator. The node's log has the cause under the request id.";

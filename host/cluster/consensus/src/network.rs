@@ -62,10 +62,10 @@ const SPEED_HEADER: &str = "aureole-speed-bin";
 /// The header of that answer that has the member's standing.
 const STANDING_HEADER: &str = "aureole-standing-bin";
 
-/// The header of that answer that has the id of the member's certificate. Releases up to 0.1.4 do not send it.
+/// The header of that answer that has the id of the member's certificate.
 const CERTIFICATE_HEADER: &str = "aureole-certificate-bin";
 
-/// The header of that answer that has the member's condition. Releases up to 0.1.4 do not send it.
+/// The header of that answer that has the member's condition.
 const CONDITION_HEADER: &str = "aureole-condition-bin";
 
 /// A member adds this header to that answer while it could not work as the leader.

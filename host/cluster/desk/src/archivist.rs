@@ -155,9 +155,7 @@ impl Archiver {
         let Some((term, index)) = coordinator.own_entry() else {
             return;
         };
-        if coordinator.permits(SERVING_LEVEL).is_err()
-            || desk.history.waits_for_upgrade(coordinator)
-        {
+        if coordinator.permits(SERVING_LEVEL).is_err() {
             return;
         }
         let copies = self.copies.clone().filter(|_| !desk.history.is_shared());

@@ -289,10 +289,7 @@ fn members(members: &[MemberStatus]) -> Option<Check> {
 /// Whether the archive works, and whether the ledger has room for more finished tasks.
 async fn archive(desk: &Desk) -> Vec<Check> {
     let finished = desk.coordinator.read(|state| state.finished_count());
-    let buffer = buffer(finished, desk.history.buffer_tasks(&desk.coordinator));
-    if desk.history.waits_for_upgrade(&desk.coordinator) {
-        return vec![check(ARCHIVE, true, UPGRADING.to_owned()), buffer];
-    }
+    let buffer = buffer(finished, desk.history.buffer_tasks());
     let archive = desk.history.archive();
     let asked = async {
         archive.ping().await?;
@@ -325,10 +322,6 @@ async fn archive(desk: &Desk) -> Vec<Check> {
     };
     [state, buffer].into_iter().chain(known).collect()
 }
-
-/// Some member's build keeps no copy of the archive.
-const UPGRADING: &str =
-    "begins when every coordinator is upgraded: finished tasks wait in the ledger";
 
 /// The archive answers, but is not the cluster's.
 const UNUSED: &str = "is not the cluster's archive: finished tasks wait in the ledger";

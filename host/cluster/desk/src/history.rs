@@ -22,16 +22,9 @@ use parking_lot::Mutex;
 pub use self::known::{AcceptedRoots, ArchiveRoots, UnusableArchive, recognise, wait_for_copy};
 use crate::{Desk, no_history};
 
-/// The level from which coordinators keep copies of a SQLite archive.
-const COPIES_LEVEL: u32 = 13;
-
 /// How long a reader waits for this coordinator's copy of the archive. Missed batches arrive within
 /// milliseconds; a whole history may take minutes, and callers should not hang for that.
 pub(crate) const COPY_PATIENCE: Duration = Duration::from_secs(3);
-
-/// Further room for finished tasks in a cluster with copies, unless writes fail. A cluster from
-/// before there were copies has `buffer_tasks` in its ledger, and must go on proving in its upgrade.
-const UPGRADE_TASKS: u64 = 100_000;
 
 /// How long a failed write counts. The leader tries again within 25 s; a former leader does not.
 const FAILED_WRITE_COUNTS: Duration = Duration::from_secs(40);
@@ -97,13 +90,6 @@ impl History {
         !self.is_shared() && coordinator.member_count() > 1
     }
 
-    /// Whether finished tasks stay in the ledger because some member's build keeps no copy. As the
-    /// leader, that member could not show an archived task.
-    pub fn waits_for_upgrade(&self, coordinator: &Coordinator) -> bool {
-        self.has_copies(coordinator)
-            && coordinator.read(|state| state.level() < COPIES_LEVEL && state.archive().is_none())
-    }
-
     /// Looks up a task that is not in the ledger. `None` is definite: it is never based on a wrong
     /// or missing archive.
     ///
@@ -155,18 +141,15 @@ impl History {
         self.0.ledger_tasks
     }
 
-    /// The most finished tasks that the ledger may hold now.
-    pub fn buffer_tasks(&self, coordinator: &Coordinator) -> u64 {
-        match self.has_copies(coordinator) && !self.writes_fail() {
-            true => self.0.buffer_tasks + UPGRADE_TASKS,
-            false => self.0.buffer_tasks,
-        }
+    /// The most finished tasks that the ledger may hold.
+    pub fn buffer_tasks(&self) -> u64 {
+        self.0.buffer_tasks
     }
 
     /// Refuses a submission while the buffer of tasks waiting for the archive is full.
     pub fn admit(&self, coordinator: &Coordinator) -> Result<(), Problem> {
         let finished = coordinator.read(State::finished_count);
-        if finished < self.buffer_tasks(coordinator) {
+        if finished < self.buffer_tasks() {
             return Ok(());
         }
         let detail = format!(

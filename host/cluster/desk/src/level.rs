@@ -9,8 +9,8 @@ use aureole_api::{Problem, codes};
 use aureole_coordinator::Coordinator;
 use tokio::time::{Instant, sleep};
 
-/// The level of 0.1.4, the oldest release that may run beside this one.
-pub(crate) const SERVING_LEVEL: u32 = 12;
+/// The level of 0.2.0, the oldest release that may run beside this one.
+pub(crate) const SERVING_LEVEL: u32 = 14;
 
 /// How long a request waits for that level. The leader tries to raise it every 2 s, and the relay waits for 7 s.
 pub(crate) const LEVEL_WAIT: Duration = Duration::from_secs(4);
@@ -27,7 +27,7 @@ pub(crate) async fn wait_for_level(
     while let Err(error) = coordinator.permits(SERVING_LEVEL) {
         if Instant::now() >= deadline {
             let detail = format!(
-                "the cluster serves no requests until every coordinator has answered with version 0.1.4 or \
+                "the cluster serves no requests until every coordinator has answered with version 0.2.0 or \
                  later ({error}); start, upgrade or remove that coordinator"
             );
             return Err(Problem::new(codes::node::UPGRADING, detail));
@@ -62,7 +62,7 @@ mod tests {
             .await
             .unwrap_err();
         assert!(problem.is(codes::node::UPGRADING), "{problem}");
-        assert!(problem.detail().contains("version 0.1.4"), "{problem}");
+        assert!(problem.detail().contains("version 0.2.0"), "{problem}");
         assert!(problem.detail().contains("has level 0"), "{problem}");
     }
 }

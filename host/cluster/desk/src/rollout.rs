@@ -1,12 +1,12 @@
 //! A plugin's settings, and the checks before its upload or sharing.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_ledger::{Digest, NAME_OWNERS_LEVEL, Naming, PendingUploads, PluginRecord, commands};
+use aureole_ledger::{Digest, Naming, PendingUploads, PluginRecord, commands};
 use aureole_verbs::{Caller, ConfigurePlugin, GetPluginSettings, PreflightPlugin};
 
 use super::circuits::usable;
 use super::plugins::{check_may_publish, not_yours, tenants};
-use super::{Desk, Handle, not_committed, refused};
+use super::{Desk, Handle, refused};
 
 // === impl Desk ===
 
@@ -38,8 +38,6 @@ impl Handle<ConfigurePlugin> for Desk {
                     state.is_offered_to(&caller.tenant, &Digest::from_bytes(*bytes))
                 }) =>
             {
-                let permitted = self.coordinator.permits(NAME_OWNERS_LEVEL);
-                permitted.map_err(|error| not_committed(&error))?;
                 Digest::from_bytes(*bytes)
             }
             _ => {

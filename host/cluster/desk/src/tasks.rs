@@ -20,7 +20,7 @@ use super::{
     erase::refuse_erased,
     idempotency::{SubmissionOptions, within_limit},
     intake::{Incoming, SubmissionId},
-    not_committed, sealed, storage,
+    sealed, storage,
 };
 
 /// Largest input as canonical JSON. It equals the gateway's limit for a body.
@@ -150,7 +150,8 @@ impl Desk {
             // An earlier attempt succeeded.
             return self.task_anywhere(caller, fresh).await;
         }
-        let labels = self.admit_labels(&labels)?;
+        rest::check_labels(&labels)?;
+        let labels = Vec::from_iter(labels.iter().map(|(name, value)| Label::new(name, value)));
         let target = self.with_deferred_params(caller, target).await?;
         let resolved = self.resolve_target(caller, &target, inputs)?;
         let options = SubmissionOptions {
@@ -253,19 +254,6 @@ impl Desk {
             }
             Err(problem) => Err(problem),
         }
-    }
-
-    /// Checks a submission's labels, before its input is stored.
-    fn admit_labels(&self, labels: &rest::Labels) -> Result<Vec<Label>, Problem> {
-        rest::check_labels(labels)?;
-        if !labels.is_empty() {
-            let permitted = self.coordinator.permits(commands::SubmitLabelled::LEVEL);
-            permitted.map_err(|error| not_committed(&error))?;
-        }
-        Ok(labels
-            .iter()
-            .map(|(name, value)| Label::new(name, value))
-            .collect())
     }
 
     /// Refuses a deadline that has passed.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use aureole_api::{Problem, codes, internal::WORKER_MARKS, rest};
+use aureole_api::{Problem, codes, rest};
 use aureole_ledger::commands;
 use aureole_ledger::{TrustRecord, WorkerId};
 use aureole_verbs::{Caller, ListWorkers, Perform, TrustWorker};
@@ -29,10 +29,7 @@ impl Handle<ListWorkers> for Desk {
             leases.map(|held| held.count() as u64).collect()
         });
         let ceremony = self.coordinator.read(|state| state.ceremony());
-        for (mut worker, leases) in joined.into_iter().zip(leases) {
-            worker
-                .backends
-                .retain(|name| !WORKER_MARKS.contains(&name.as_str()));
+        for (worker, leases) in joined.into_iter().zip(leases) {
             let ceremony = ceremony.filter(|_| worker.backends.contains("halo2-kzg"));
             let joined = rest::WorkerInfo {
                 joined: true,

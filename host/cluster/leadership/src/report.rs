@@ -65,7 +65,7 @@ pub struct Standing {
     pub(super) lacks: Option<u64>,
 }
 
-/// A member's state in the last few seconds. Releases up to 0.1.4 do not send it.
+/// A member's state in the last few seconds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Condition {
     pub(super) fault: Option<HealthFault>,
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn the_reports_that_release_0_1_4_reads_keep_their_bytes() {
+    fn a_members_speed_and_standing_keep_their_bytes() {
         use TimedPart::{Disk, Link, Names, ObjectStore};
         use Trouble::{Arrivals, Commits, Submissions, Unreachable};
         has_bytes(&[Disk, Link, ObjectStore, Names], &[0, 1, 2, 3]);

@@ -327,8 +327,15 @@ impl State {
             bytes: 0,
             reason: error.to_string(),
         })?;
-        let empty = lacking(layout(self.facts())).unwrap_or_default().len();
-        body.truncate(body.len().saturating_sub(empty));
+        let empty = lacking(layout(self.facts())).unwrap_or_default();
+        // Otherwise the cut would leave a broken snapshot under a valid digest.
+        if !body.ends_with(empty) {
+            return Err(StateError::Malformed {
+                bytes: body.len() as u64,
+                reason: format!("it has facts that level {} cannot store", self.level()),
+            });
+        }
+        body.truncate(body.len() - empty.len());
         Ok(body)
     }
 }

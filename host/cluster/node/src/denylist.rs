@@ -22,7 +22,6 @@ use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
-use tonic::Code;
 
 use self::service::WATCH_MAX;
 use crate::config::Config;
@@ -42,7 +41,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const MAJORITY_PATIENCE: Duration = Duration::from_secs(10);
 
 /// What a coordinator has answered.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Answer {
     /// The digest of its list.
     known: Vec<u8>,
@@ -178,12 +177,8 @@ impl Asker {
         let request = DenylistRequest {
             known: known.clone(),
         };
-        let mut reply = match timeout(2 * WATCH_MAX, client.watch(request)).await.ok()? {
-            Ok(reply) => reply.into_inner(),
-            // Releases up to 0.1.4 have no list to give.
-            Err(status) if status.code() == Code::Unimplemented => return Some(Answer::default()),
-            Err(_) => return None,
-        };
+        let reply = timeout(2 * WATCH_MAX, client.watch(request)).await;
+        let mut reply = reply.ok()?.ok()?.into_inner();
         reply.coordinators.truncate(COORDINATORS_MAX);
         let known = match reply.list {
             Some(list) => {

@@ -171,9 +171,6 @@ struct WireSubmission<'a> {
     priority: Priority,
     deadline: Option<Millis>,
     idempotency_key: Option<Cow<'a, str>>,
-    /// Always 0. A leader of 0.1.4 refuses a submission without this field.
-    #[serde(skip_deserializing)]
-    verdict_ms: u64,
 }
 
 // === impl SubmitTask ===
@@ -210,7 +207,6 @@ impl Serialize for SubmitTask {
             priority: self.priority,
             deadline: self.deadline,
             idempotency_key: self.idempotency_key.as_deref().map(Cow::Borrowed),
-            verdict_ms: 0,
         };
         sent.serialize(serializer)
     }

@@ -7,66 +7,28 @@ use openraft::error::Fatal;
 use openraft::{AnyError, StorageIOError};
 use serde::{Deserialize, Serialize};
 
-use super::LogId;
+/// Says, in the bytes that 0.2.0 reads: an error of input or output, in the store, at a write, without a type's name.
+const STORAGE_HEAD: [u8; 4] = [1, 0, 1, 0];
 
 /// Why a member's Raft has stopped.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Stop {
-    Storage(StorageFailure),
+    /// An error of the log or of the snapshot.
+    Storage {
+        head: [u8; 4],
+        message: String,
+    },
     Panicked,
     ShutDown,
-}
-
-/// An error of the log or of the snapshot.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) enum StorageFailure {
-    /// The storage broke a rule of Raft. Only release 0.1.4 sends this, followed by details.
-    Invariant,
-    Io {
-        subject: Subject,
-        verb: Verb,
-        type_name: Option<String>,
-        message: String,
-        /// No cause, no context, and two absent backtraces, which release 0.1.4 expects here.
-        #[serde(skip_deserializing)]
-        rest: [u8; 4],
-    },
-}
-
-/// What was read or written. Only release 0.1.4 sends another variant than `Store`.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) enum Subject {
-    Store,
-    Vote,
-    Logs,
-    Log(LogId),
-    LogIndex(u64),
-    Apply(LogId),
-    StateMachine,
-    /// With its last entry, the entry of its membership, and its id.
-    Snapshot(Option<(Option<LogId>, Option<LogId>, String)>),
-    None,
-}
-
-/// The operation that failed.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) enum Verb {
-    Read,
-    Write,
-    Seek,
-    Delete,
 }
 
 impl From<Fatal<u64>> for Stop {
     fn from(fatal: Fatal<u64>) -> Self {
         match fatal {
-            Fatal::StorageError(error) => Self::Storage(StorageFailure::Io {
-                subject: Subject::Store,
-                verb: Verb::Write,
-                type_name: None,
+            Fatal::StorageError(error) => Self::Storage {
+                head: STORAGE_HEAD,
                 message: error.to_string(),
-                rest: [0; 4],
-            }),
+            },
             Fatal::Panicked => Self::Panicked,
             Fatal::Stopped => Self::ShutDown,
         }
@@ -75,14 +37,12 @@ impl From<Fatal<u64>> for Stop {
 
 impl From<Stop> for Fatal<u64> {
     fn from(stop: Stop) -> Self {
-        let message = match stop {
-            Stop::Storage(StorageFailure::Io { message, .. }) => message,
-            Stop::Storage(StorageFailure::Invariant) => {
-                "the member's storage broke a rule of Raft; see its log".to_owned()
+        match stop {
+            Stop::Storage { message, .. } => {
+                Self::StorageError(StorageIOError::write(AnyError::error(message)).into())
             }
-            Stop::Panicked => return Self::Panicked,
-            Stop::ShutDown => return Self::Stopped,
-        };
-        Self::StorageError(StorageIOError::write(AnyError::error(message)).into())
+            Stop::Panicked => Self::Panicked,
+            Stop::ShutDown => Self::Stopped,
+        }
     }
 }

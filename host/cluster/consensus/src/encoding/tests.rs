@@ -8,9 +8,7 @@
 
 use openraft::error::Fatal;
 use openraft::raft::{AppendEntriesRequest, SnapshotResponse};
-use openraft::{
-    AnyError, DefensiveError, EntryPayload, ErrorSubject, ErrorVerb, StorageIOError, Violation,
-};
+use openraft::{AnyError, EntryPayload, StorageIOError};
 use postcard::{from_bytes, to_vec};
 use serde::de::DeserializeOwned;
 
@@ -157,52 +155,18 @@ fn the_messages_of_snapshots_hand_overs_and_reads_keep_their_bytes() {
 }
 
 #[test]
-fn openraft_reads_why_a_member_has_stopped() {
+fn the_reason_why_a_member_has_stopped_keeps_its_bytes() {
     has_bytes::<Stop, _>(Fatal::<u64>::Panicked, &[&[1]]);
     has_bytes::<Stop, _>(Fatal::<u64>::Stopped, &[&[2]]);
     let error = Fatal::StorageError(StorageIOError::<u64>::read_logs(AnyError::error("x")).into());
     let sent = encode(&Stop::from(error)).unwrap();
     // A storage error, of input or output, in the store, at a write, without a type's name; then 17 bytes of text.
     let head: &[u8] = &[0, 1, 0, 1, 0, 17];
-    assert_eq!(
-        sent,
-        [VERSION, head, b"when Read Logs: x", &[0; 4]].concat()
-    );
-    let read: Fatal<u64> = decode(&sent).unwrap();
+    assert_eq!(sent, [VERSION, head, b"when Read Logs: x"].concat());
+    // 0.2.0 sends four more bytes.
+    let stop: Stop = decode(&[&sent[..], &[0; 4]].concat()).unwrap();
+    let read = Fatal::<u64>::from(stop);
     assert!(read.to_string().ends_with("when Read Logs: x"), "{read}");
-}
-
-#[test]
-fn every_storage_error_that_openraft_encodes_is_read() {
-    let read = |error: raft::StorageError| {
-        let stop: Stop = decode(&encode(&Fatal::StorageError(error)).unwrap()).unwrap();
-        Fatal::<u64>::from(stop).to_string()
-    };
-    let subjects = [
-        ErrorSubject::Store,
-        ErrorSubject::Vote,
-        ErrorSubject::Logs,
-        ErrorSubject::Log(position()),
-        ErrorSubject::LogIndex(300),
-        ErrorSubject::Apply(position()),
-        ErrorSubject::StateMachine,
-        ErrorSubject::Snapshot(Some(meta().signature())),
-        ErrorSubject::None,
-    ];
-    for subject in subjects {
-        for verb in [
-            ErrorVerb::Read,
-            ErrorVerb::Write,
-            ErrorVerb::Seek,
-            ErrorVerb::Delete,
-        ] {
-            let cause = AnyError::new(&std::io::Error::other("no disk")).add_context(|| "a test");
-            let text = read(StorageIOError::new(subject.clone(), verb, cause).into());
-            assert!(text.ends_with("no disk"), "{subject:?}: {text}");
-        }
-    }
-    let text = read(DefensiveError::new(ErrorSubject::Logs, Violation::LogsEmpty).into());
-    assert!(text.contains("broke a rule of Raft"), "{text}");
 }
 
 #[test]

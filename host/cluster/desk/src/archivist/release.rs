@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use aureole_coordinator::Coordinator;
 use aureole_ledger::commands::{ReleaseCandidate, ReleaseCircuits};
-use aureole_ledger::{CircuitId, Digest, ROOM_LEVEL};
+use aureole_ledger::{CircuitId, Digest};
 use aureole_store::{ArchiveError, SharedArchive, TaskFilter};
 
 /// Walks through those circuits, one page in each of the leader's rounds.
@@ -36,7 +36,6 @@ impl Releaser {
     /// Handles the next page. The archive must be the cluster's, and have all its history.
     pub(super) async fn step(&mut self, coordinator: &Coordinator, archive: &SharedArchive) {
         let after = match self.progress {
-            _ if coordinator.permits(ROOM_LEVEL).is_err() => return,
             Progress::Resting(until) if Instant::now() < until => return,
             Progress::Resting(_) => None,
             Progress::After(place) => Some(place),

@@ -135,9 +135,6 @@ impl SubmitTask {
 // === impl SubmitLabelled ===
 
 impl SubmitLabelled {
-    /// The level that introduced labels.
-    pub const LEVEL: u32 = 14;
-
     pub(super) fn apply(&self, state: &mut State) -> Step {
         let outcome = self.submit.apply(state)?;
         if let Outcome::TaskSubmitted {

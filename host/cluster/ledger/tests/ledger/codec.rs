@@ -227,6 +227,20 @@ fn the_state_is_encoded_in_the_format_of_the_clusters_level() {
     }
 }
 
+#[test]
+fn a_state_with_facts_above_its_level_is_not_written() {
+    let mut state = State::new();
+    let _ = state.apply(&RaiseLevel { level: 13 }.into());
+    let erase = aureole_ledger::commands::EraseTask {
+        task: task_id(1),
+        tenant: TenantId::default(),
+        now: 300,
+    };
+    let _ = state.apply(&erase.into());
+    let error = state.encode().unwrap_err();
+    assert!(error.to_string().contains("level 13 cannot"), "{error}");
+}
+
 const LEVELS: usize = LEVEL as usize + 1;
 
 /// Checks how many variants an enum has, told for each level from 0 on. The number of one that is there is

@@ -162,6 +162,6 @@ fn a_cluster_with_a_member_of_the_last_release_takes_neither_labels_nor_erasures
         SubmitLabelled { submit, labels }.into(),
         erase(task_id(1), 1),
     ] {
-        assert_eq!(command.level(), SubmitLabelled::LEVEL);
+        assert_eq!(command.level(), 14);
     }
 }

@@ -188,8 +188,7 @@ impl MemberSource {
     fn leader(&self) -> LeaderFacts {
         let coordinator = &self.coordinator;
         let now = coordinator.now();
-        let archives = !self.history.waits_for_upgrade(coordinator);
-        let waiting_max = self.history.buffer_tasks(coordinator);
+        let waiting_max = self.history.buffer_tasks();
         let workers = coordinator.workers();
         let threads = workers
             .first()
@@ -222,7 +221,7 @@ impl MemberSource {
                 archive: ArchiveFacts {
                     waiting: state.finished_count(),
                     waiting_max,
-                    lag_ms: archivist::lag_ms(now, oldest.filter(|_| archives)),
+                    lag_ms: archivist::lag_ms(now, oldest),
                 },
                 receipts: state.log().size(),
                 workers: Vec::new(),

@@ -109,7 +109,7 @@ fn verbs_of_tasks_keep_the_form_that_other_builds_of_a_cluster_know() {
     let expected = json!({"submit": {
         "task": task, "circuit": null, "plugin": "merkle@0.1.0", "params": {"depth": 8},
         "input": {"value": 18_446_744_073_709_551_615_u64}, "priority": 9,
-        "deadline": 253_402_300_799_999_u64, "idempotency_key": "order-7", "verdict_ms": 0,
+        "deadline": 253_402_300_799_999_u64, "idempotency_key": "order-7",
     }});
     is_written_as(&submit, &expected);
     let target = Target::Circuit(CIRCUIT);
@@ -122,7 +122,7 @@ fn verbs_of_tasks_keep_the_form_that_other_builds_of_a_cluster_know() {
     let expected = json!({"submit": {
         "task": task, "circuit": CIRCUIT.to_string(), "plugin": null, "params": null,
         "input": {"value": 18_446_744_073_709_551_615_u64}, "priority": 9, "deadline": null,
-        "idempotency_key": null, "verdict_ms": 0,
+        "idempotency_key": null,
     }});
     is_written_as(&submit, &expected);
     let labelled = Labelled {

@@ -209,12 +209,7 @@ fn join_request(context: &Context) -> v1::JoinRequest {
         slots: config.slots,
         running: running.into_iter().map(AttemptKey::to_proto).collect(),
         instance: context.instance.to_vec(),
-        // A leader of release 0.1.4 requires the three marks beside the backends.
-        backends: BACKENDS
-            .iter()
-            .chain(&aureole_api::internal::WORKER_MARKS)
-            .map(ToString::to_string)
-            .collect(),
+        backends: BACKENDS.iter().map(ToString::to_string).collect(),
         warm: Some(warm(&context.provers)),
         draining: context.running.is_refusing() || context.fitness.is_unfit(),
         lost_leader: context.route.lost_leader().unwrap_or_default(),
