@@ -252,7 +252,7 @@ changed() {
     local before port=${AUREOLE_RECEIVER_PORT:-18090} address
     before=$(settings)
     refused 'unknown field' set worker worker.slot=1
-    refused 'must be 0 to 64' set worker log.filter=debug worker.slots=65
+    refused 'must be 0 to 256' set worker log.filter=debug worker.slots=257
     refused 'gateway-1 would not start' set coordinator,gateway 'cluster.coordinators=[]'
     refused 'has no value' set worker worker.slots
     refused 'AUREOLE_HTTP_VERIFY' set gateway http.verify=false

@@ -27,8 +27,8 @@ use crate::{
     wait::PATIENCE,
 };
 
-/// How long an inspection or preparation may take while other tests use the processors. A compilation has the
-/// lowest priority, and the node itself allows it eight minutes.
+/// How long an inspection or preparation may take while other tests use the processors. A compilation has a
+/// low priority, and the node itself allows it eight minutes.
 const REQUEST_WAIT: Duration = Duration::from_secs(600);
 
 /// What follows the testkit's key in the same section when callers may ask as often as they like.

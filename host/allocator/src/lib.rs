@@ -19,19 +19,22 @@ const MIDDLE_SIZES: RangeInclusive<usize> = (10 << 10)..=(4 << 20);
 #[derive(Clone, Copy, Debug)]
 pub struct Allocator;
 
-/// Makes all threads share two of glibc's heaps. A server calls this before it starts any thread.
+/// Makes all threads share so many of glibc's heaps. A process calls this before it starts any thread.
 ///
-/// glibc has up to eight heaps for each core, and each keeps up to 8 MiB that were freed. Any of a coordinator's threads
-/// may write its next snapshot, so it would fill them all in time.
+/// glibc has up to eight heaps for each core. Each takes 64 MiB of addresses, and keeps up to 8 MiB that were freed.
 #[cfg_attr(
     all(target_os = "linux", target_env = "gnu"),
     expect(unsafe_code, reason = "glibc has no safe interface for this")
 )]
-pub fn share_heaps() {
+#[cfg_attr(
+    not(all(target_os = "linux", target_env = "gnu")),
+    expect(unused_variables, reason = "only glibc has these heaps")
+)]
+pub fn share_heaps(heaps: u8) {
     // SAFETY: this only stores a number. A failure leaves the default, which works too.
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
     unsafe {
-        libc::mallopt(libc::M_ARENA_MAX, 2);
+        libc::mallopt(libc::M_ARENA_MAX, heaps.into());
     }
 }
 

@@ -16,7 +16,7 @@ const RETRIES: Retries = Retries {
     within: Duration::from_secs(8),
 };
 
-/// How long a command waits for a new node's plugins. They compile at the lowest priority, so a busy machine takes
+/// How long a command waits for a new node's plugins. They compile at a low priority, so a busy machine takes
 /// minutes.
 const START_WAIT: Duration = Duration::from_secs(600);
 

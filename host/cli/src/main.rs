@@ -57,7 +57,8 @@ fn main() -> ExitCode {
     #[cfg(feature = "evm")]
     allow_high_degrees();
     if matches!(arguments.command, Command::Dev(_) | Command::Serve(_)) {
-        aureole_allocator::share_heaps();
+        // Any of a coordinator's threads may write its next snapshot, so it would fill every heap in time.
+        aureole_allocator::share_heaps(2);
     }
     let output = arguments.output;
     let is_plugin = matches!(arguments.command, Command::Plugin(_));

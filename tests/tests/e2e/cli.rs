@@ -339,7 +339,7 @@ fn a_configuration_is_checked_without_starting_a_node() -> anyhow::Result<()> {
     assert!(!folder.path().join(".aureole").exists());
     for (text, named) in [
         ("[worker]\nslot = 2", "`slot`"),
-        ("[worker]\nslots = 65", "0 to 64"),
+        ("[worker]\nslots = 257", "0 to 256"),
         ("[log]\nfilter = 'a=b=c'", "filter"),
     ] {
         let refused = check(text)?;

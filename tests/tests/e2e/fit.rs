@@ -156,7 +156,9 @@ async fn by_default_a_worker_has_a_slot_more_than_cores_and_proves_a_queue_with_
         let circuit = node.circuit("preimage", json!({})).await?;
         let listed = node.client()?.workers().await?;
         let slots: Vec<_> = listed.workers.iter().map(|worker| worker.slots).collect();
-        assert_eq!(slots, [Some((cores + 1).min(64))]);
+        // The memory may allow as few as 32.
+        let allowed = (cores + 1).min(32)..=cores + 1;
+        assert!(matches!(slots[..], [Some(slots)] if allowed.contains(&slots)));
         let mut tasks = Vec::new();
         for number in 0..4 {
             tasks.push(node.submit(&circuit.id, preimage_input(number)).await?);

@@ -37,6 +37,7 @@ mod generated;
 mod gpu;
 mod grpc;
 mod keys;
+mod many_cores;
 mod meaning;
 mod metrics;
 mod midnight;

@@ -12,6 +12,7 @@
 //! It exits when its parent exits, because that closes the pipe. It can be killed at any moment,
 //! because it writes every file under a temporary name first.
 
+mod addresses;
 mod ceremony;
 mod compile;
 mod drawing;
@@ -83,6 +84,7 @@ pub fn run(kind: Kind) -> ExitCode {
 }
 
 fn serve(kind: Kind) -> Result<(), String> {
+    aureole_allocator::share_heaps(addresses::HEAPS);
     process::hide_panic_values();
     let mut connection = Connection::open()?;
     let Some((Request::Start(start), _)) = connection.next() else {

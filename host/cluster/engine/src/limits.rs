@@ -66,12 +66,8 @@ pub(crate) const NICE_MOST: i32 = 19;
 /// four the largest function sets the time.
 pub(crate) const COMPILE_THREADS: u32 = 4;
 
-/// Added to the niceness of a compilation, up to the maximum, so that it uses only idle processor
-/// time. An upload takes a little longer, and running plugins are not slowed down.
-pub(crate) const COMPILE_NICE: i32 = NICE_MOST;
-
-/// The limit of elapsed time, as a multiple of the limit of processor time. At the lowest priority,
-/// work gets an eighth of a core that it shares with a prover. Work that gets less is retried,
+/// The limit of elapsed time, as a multiple of the limit of processor time. At a child's priority,
+/// work gets a tenth of a core that it shares with another program. Work that gets less is retried,
 /// because the component is not at fault.
 pub(crate) const CLOCK_PER_CPU: u32 = 12;
 
@@ -131,6 +127,12 @@ pub(crate) const PROVER_STACK_BYTES: usize = 8 << 20;
 
 /// Verifying keys that a verifier makes at a time, of small circuits and of large ones each.
 pub(crate) const KEYS_AT_ONCE_MAX: usize = 4;
+
+/// The most threads that make one such key. All keys together then stay within a container's usual limit on threads.
+pub(crate) const KEY_MAKER_THREADS_MAX: u32 = 32;
+
+/// Processes of one kind that start before the first call. The others start on demand, in some milliseconds.
+pub(crate) const STARTED_AHEAD_MAX: u32 = 4;
 
 /// The first and the longest wait before a verifier is asked again for a key that it is making.
 pub(crate) const KEY_POLL: [Duration; 2] = [Duration::from_millis(2), Duration::from_millis(50)];

@@ -19,6 +19,7 @@ use crate::activity;
 use crate::child::Kind;
 use crate::error::Error;
 use crate::frame::Blobs;
+use crate::limits::STARTED_AHEAD_MAX;
 use crate::message::{Key, Reply, Request, Start};
 use crate::process::{ChildCommand, OnReply, Process, Progress};
 use crate::provers::CoreShare;
@@ -119,11 +120,11 @@ impl Pool {
         self.inner.kept.bytes()
     }
 
-    /// Starts `processes` processes, at most the pool's size, so that as many concurrent calls need
-    /// not wait for a start.
+    /// Starts `processes` processes, at most the pool's size and [`STARTED_AHEAD_MAX`], so that as many
+    /// concurrent calls need not wait for a start.
     pub(crate) async fn fill(&self, processes: u32) -> Result<(), Error> {
         let mut leases = Vec::new();
-        for _ in 0..processes {
+        for _ in 0..processes.min(STARTED_AHEAD_MAX) {
             let Ok(permit) = Arc::clone(&self.inner.permits).try_acquire_owned() else {
                 break;
             };

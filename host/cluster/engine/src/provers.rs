@@ -123,7 +123,7 @@ impl Provers {
         }
     }
 
-    /// Starts all processes, so that the first calls need not wait for them.
+    /// Starts a few processes, so that the first calls need not wait for them.
     ///
     /// # Errors
     /// [`Error::Spawn`], [`Error::Crashed`] and the like.

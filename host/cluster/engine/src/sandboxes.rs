@@ -58,6 +58,8 @@ pub struct SandboxesConfig {
     pub limits: Limits,
     /// Folder of the compiled code.
     pub code_dir: PathBuf,
+    /// A coordinator's depot on the same disk. Compiled code leaves its reserve free.
+    pub shares_disk_with: Option<aureole_store::Depot>,
     /// Wall-clock timeout of one compilation; its processor time has a separate limit.
     pub compile_timeout: Duration,
     /// Wall-clock timeout of one plugin call: see [`SandboxesConfig::with_call_time`].
@@ -70,7 +72,7 @@ pub struct SandboxesConfig {
     pub large_bytes: u64,
     /// The metrics of code cache lookups. The default records nothing.
     pub meters: WorkerMeters,
-    /// Added to the children's niceness; compilations always get the maximum.
+    /// Added to the children's niceness.
     pub nice: i32,
     /// Whether panic messages of plugins are shown, and their printed lines go to standard error. Both may contain
     /// parts of the input, so this is only for the user who provided it, on their own machine. Default: false.
@@ -127,6 +129,7 @@ impl SandboxesConfig {
             size: 1,
             limits,
             code_dir,
+            shares_disk_with: None,
             compile_timeout: COMPILE_TIMEOUT,
             call_timeout: Duration::ZERO,
             hang_timeout: HANG_TIMEOUT,
@@ -196,9 +199,8 @@ impl Sandboxes {
         crate::SchemaProcesses::new(&self.inner.config)
     }
 
-    /// Starts as many processes as one component may use, so that the first calls need not wait for
-    /// them. The spare process for other components starts only when all others are busy. That
-    /// takes some milliseconds, and most workers never need it.
+    /// Starts a few processes, so that the first calls need not wait for them. The spare process for
+    /// other components starts only when all others are busy, and most workers never need it.
     ///
     /// # Errors
     /// [`Error::Spawn`], [`Error::Crashed`] and the like.

@@ -400,3 +400,6 @@ pub const CERTIFICATES_OF_WORKER_MAX: usize = 4;
 
 /// How far the trail's time of a signature may be from the certificate's own, which another clock gave.
 pub const SIGNING_SKEW_MS: u64 = 3_600_000;
+
+/// From so many slots on, a worker keeps one for short tasks even if it has a core for each. That idles at most 3% of it.
+pub const MANY_SLOTS: u64 = 32;

@@ -329,7 +329,8 @@ impl Config {
         self.cache.validate()?;
         let idle = self.http.idle_ms;
         within("http.idle_ms", idle, 1_000..=3_600_000, "1000 to 3600000")?;
-        within("worker.slots", self.worker.slots.into(), 0..=64, "0 to 64")?;
+        let slots = 0..=crate::memory::SLOTS_MAX.into();
+        within("worker.slots", self.worker.slots.into(), slots, "0 to 256")?;
         within(
             "worker.threads",
             self.worker.threads.into(),

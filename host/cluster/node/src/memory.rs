@@ -11,6 +11,21 @@ const OTHERS_BYTES_MIN: u64 = 256 << 20;
 /// The reserve is also at least the total memory divided by this.
 const OTHERS_PART: u64 = 8;
 
+/// The most slots that coordinators accept from a worker.
+pub(crate) const SLOTS_MAX: u32 = 256;
+
+/// The memory of a slot's idle sandbox and prover.
+const SLOT_BYTES: u64 = 8 << 20;
+
+/// Returns the most slots whose idle processes fit into the reserve.
+pub(crate) fn slots_max() -> u32 {
+    slots_within(memory_bytes())
+}
+
+fn slots_within(there: u64) -> u32 {
+    u32::try_from(others(there) / SLOT_BYTES).map_or(SLOTS_MAX, |slots| slots.min(SLOTS_MAX))
+}
+
 /// Returns the provers' memory limit in bytes: the configured value, or the total memory minus the
 /// reserve for the other processes.
 pub(crate) fn of_provers(config: &Config) -> u64 {
@@ -29,15 +44,24 @@ pub(crate) fn of_bodies(config: &Config) -> u64 {
 }
 
 fn less_others(there: u64) -> u64 {
-    let others = (there / OTHERS_PART).max(OTHERS_BYTES_MIN);
-    there.saturating_sub(others).max(there / 2)
+    there.saturating_sub(others(there)).max(there / 2)
+}
+
+fn others(there: u64) -> u64 {
+    (there / OTHERS_PART).max(OTHERS_BYTES_MIN)
 }
 
 #[cfg(test)]
 mod tests {
     //! How much memory is reserved.
 
-    use super::less_others;
+    use super::{less_others, slots_within};
+
+    #[test]
+    fn a_worker_has_only_the_slots_whose_processes_fit() {
+        let slots = [1, 4, 16, 1024].map(|gib| slots_within(gib << 30));
+        assert_eq!(slots, [32, 64, 256, 256]);
+    }
 
     #[test]
     fn the_other_processes_have_room_beside_the_proofs() {

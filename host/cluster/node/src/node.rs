@@ -457,9 +457,6 @@ async fn bind(address: SocketAddr) -> Result<TcpListener, StartError> {
     acceptor::listen(address).await.map_err(listen)
 }
 
-/// The most slots that a worker takes by default; also the most that `worker.slots` may name.
-const SLOTS_MAX: u32 = 64;
-
 fn provers_config(config: &Config) -> Result<ProversConfig, StartError> {
     let command = ChildCommand::current().map_err(StartError::Program)?;
     let params_dir = config.params_dir();
@@ -472,7 +469,7 @@ fn provers_config(config: &Config) -> Result<ProversConfig, StartError> {
     let mut provers = ProversConfig::new(command, params_dir, threads);
     provers.size = match slots {
         // A long queue has a proof on each core, and one more task computes its witness or waits for its verdict.
-        0 => cores().saturating_add(1).min(SLOTS_MAX),
+        0 => cores().saturating_add(1).min(memory::slots_max()),
         slots => slots,
     };
     provers.shares_cores = slots == 0;

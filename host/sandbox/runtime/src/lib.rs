@@ -29,6 +29,8 @@ mod answer;
 #[cfg(feature = "sandbox")]
 mod cache;
 #[cfg(feature = "sandbox")]
+mod clock;
+#[cfg(feature = "sandbox")]
 mod engine;
 #[cfg(any(feature = "sandbox", feature = "portable"))]
 mod error;

@@ -313,7 +313,7 @@ impl Plugin {
             })
             .and_then(convert);
         let duration = started.elapsed();
-        let Host { log, limiter } = store.into_data();
+        let Host { log, limiter, .. } = store.into_data();
         let (log, last_error) = log.into_parts();
         match outcome {
             Ok(value) => Ok(Call {

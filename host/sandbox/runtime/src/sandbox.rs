@@ -1,8 +1,7 @@
-//! The engine that plugins run in: its clock, its slots and its one import.
+//! The engine that plugins run in: its slots and its one import.
 
 use std::{
-    sync::{Arc, Condvar, Mutex, OnceLock, PoisonError, mpsc},
-    thread,
+    sync::{Arc, Condvar, Mutex, OnceLock, PoisonError},
     time::Duration,
 };
 
@@ -14,6 +13,7 @@ use wasmtime::{
 
 use crate::{
     cache::Trusted,
+    clock::Clock,
     engine,
     error::Error,
     growth::Growth,
@@ -34,8 +34,7 @@ pub(crate) struct Inner {
     linker: Linker<Host>,
     slots: Slots,
     growth: OnceLock<Arc<Growth>>,
-    /// Dropped with the sandbox, which ends the clock's thread.
-    _clock: mpsc::Sender<()>,
+    clock: Clock,
 }
 
 /// A semaphore: how many calls run at the same time.
@@ -63,7 +62,7 @@ impl Sandbox {
         let linker = linker(&engine).map_err(|error| Error::Sandbox {
             detail: format!("the log cannot be linked: {}", error.root_cause()),
         })?;
-        let clock = start_clock(&engine)?;
+        let clock = Clock::start(&engine)?;
         let slots = Slots {
             free: Mutex::new(limits.slots.max(1)),
             freed: Condvar::new(),
@@ -75,7 +74,7 @@ impl Sandbox {
                 linker,
                 slots,
                 growth: OnceLock::new(),
-                _clock: clock,
+                clock,
             }),
         })
     }
@@ -152,26 +151,6 @@ fn linker(engine: &Engine) -> wasmtime::Result<Linker<Host>> {
     Ok(linker)
 }
 
-/// Moves the engine's epoch until the returned sender is dropped.
-fn start_clock(engine: &Engine) -> Result<mpsc::Sender<()>, Error> {
-    let (running, stopped) = mpsc::channel();
-    let engine = engine.weak();
-    thread::Builder::new()
-        .name("plugin-clock".to_owned())
-        .spawn(move || {
-            while stopped.recv_timeout(EPOCH_TICK) == Err(mpsc::RecvTimeoutError::Timeout) {
-                let Some(engine) = engine.upgrade() else {
-                    return;
-                };
-                engine.increment_epoch();
-            }
-        })
-        .map_err(|error| Error::Sandbox {
-            detail: format!("the clock does not start: {error}"),
-        })?;
-    Ok(running)
-}
-
 // === impl Inner ===
 
 impl Inner {
@@ -196,7 +175,7 @@ impl Inner {
     /// A store with nothing in it and all limits set.
     pub(crate) fn store(&self) -> Result<Store<Host>, Error> {
         let limits = &self.limits;
-        let mut store = Store::try_new(&self.engine, Host::new(limits))
+        let mut store = Store::try_new(&self.engine, Host::new(limits, self.clock.begin_call()))
             .map_err(|error| classify(&error, limits))?;
         let size = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
         store.limiter(|host| &mut host.limiter);

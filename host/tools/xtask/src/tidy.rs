@@ -175,6 +175,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     (
         "host/cluster/engine",
         &[
+            "allocator",
             "api",
             "draw",
             "files",

@@ -11,7 +11,7 @@ use aureole_prover::{Backends, Error};
 use super::loaded::Loaded;
 use super::pools::thread_pool;
 use super::prover::{ProverStep, Settings, refusal};
-use crate::limits::{KEYS_AT_ONCE_MAX, LOADED_CIRCUITS_MAX};
+use crate::limits::{KEY_MAKER_THREADS_MAX, KEYS_AT_ONCE_MAX, LOADED_CIRCUITS_MAX};
 use crate::message::Reply;
 
 /// The keys that are being made, and the results that no request has fetched yet.
@@ -84,7 +84,7 @@ impl KeyMakers {
             self.0.retain(|maker| maker.result.get().is_none());
         }
         // A pool of its own, so that no verification waits behind the key's jobs. Its threads end with the work.
-        let pool = thread_pool(threads)?;
+        let pool = thread_pool(threads.min(KEY_MAKER_THREADS_MAX as usize))?;
         let result = Arc::new(OnceLock::new());
         self.0.push(KeyMaker {
             circuit: circuit.digest(),

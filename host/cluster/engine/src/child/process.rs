@@ -134,13 +134,7 @@ pub(super) fn limit(start: &Start) -> Result<(), String> {
         // The soft limit's signal ends the process; the hard limit ends one that ignores it.
         lower(Resource::Cpu, seconds, seconds + 1)?;
     }
-    // A plugin's memory has a limit of its own, and reserves far more addresses than it may use.
-    let reserved = match start.role {
-        Role::Sandbox { .. } => aureole_runtime::MEMORY_RESERVATION,
-        Role::Schema => crate::limits::SCHEMA_PROGRAM_ADDRESSES,
-        _ => 0,
-    };
-    let addresses = start.memory_bytes.saturating_add(reserved);
+    let addresses = super::addresses::limit(start);
     // macOS refuses a limit below what a process has mapped at its start, which is hundreds of GiB.
     if !cfg!(target_os = "macos") {
         // A GPU's driver reserves addresses for twice the card's memory. They do not count as data.

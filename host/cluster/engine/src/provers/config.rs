@@ -54,7 +54,7 @@ pub struct ProversConfig {
     pub prepares_next: bool,
     /// See [`ProversConfig::for_verifying`].
     pub verifies_only: bool,
-    /// Address space of each process. Untouched pages use no memory.
+    /// Address space of each process, beside that of its threads. Untouched pages use no memory.
     pub address_bytes: u64,
     /// The limits for a circuit.
     pub limits: CircuitLimits,

@@ -13,7 +13,7 @@ use super::SandboxesConfig;
 use super::unsaved::Unsaved;
 use crate::child::Kind;
 use crate::error::Error;
-use crate::limits::{COMPILE_CPU, COMPILE_MEMORY, COMPILE_NICE, COMPONENT_BYTES_MAX};
+use crate::limits::{COMPILE_CPU, COMPILE_MEMORY, COMPONENT_BYTES_MAX};
 use crate::message::{Reply, Request, Role, Start};
 use crate::process::Process;
 
@@ -95,6 +95,12 @@ impl Code {
         let (key, Some(cache)) = (*component.as_bytes(), self.cache.clone()) else {
             return Ok(false);
         };
+        if let Some(depot) = &self.config.shares_disk_with
+            && !(depot.space().await).is_ok_and(|space| space.admits(code.len() as u64))
+        {
+            tracing::warn!("the disk is at its reserve, so compiled code is kept in memory");
+            return Ok(false);
+        }
         match blocking(move || cache.put(&key, &code)).await? {
             Ok(()) => Ok(true),
             Err(error @ CacheError::Io { .. }) => {
@@ -111,7 +117,7 @@ impl Code {
         let start = Start {
             memory_bytes: COMPILE_MEMORY,
             cpu_seconds: Some(COMPILE_CPU.as_secs()),
-            nice: COMPILE_NICE,
+            nice: config.nice,
             hang_timeout: config.hang_timeout,
             role: Role::Compile {
                 limits: config.limits.clone(),

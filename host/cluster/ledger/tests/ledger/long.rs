@@ -32,6 +32,18 @@ fn a_queue_of_long_proofs_does_not_hold_up_another_tenants_short_one() {
 }
 
 #[test]
+fn a_worker_with_more_cores_than_slots_keeps_a_slot_for_short_proofs() {
+    let mut ledger = Ledger::with_plugin("component");
+    let long = ledger.add_circuit("long", GIB / 16, LONG_WORK);
+    let workers = [view("w", 64, 192, 1024 * GIB)];
+    for task in 1..=70 {
+        ledger.submit_as("large", long, task_id(task));
+    }
+    while !ledger.run(&workers).is_empty() {}
+    assert_eq!(ledger.state.running_count(), 63);
+}
+
+#[test]
 fn a_proof_above_a_tenants_time_is_refused_with_both_figures() {
     let mut ledger = Ledger::with_plugin("component");
     let long = ledger.add_circuit("long", GIB, LONG_WORK);

@@ -128,6 +128,7 @@ impl Member {
         let provers = || Provers::new(verifier_config.clone(), blobs.clone());
         let mut sandboxes = sandboxes_config(config, &verifier_config);
         sandboxes.size = 2;
+        sandboxes.shares_disk_with = Some(replicated.local().clone());
         let sandboxes = Sandboxes::new(sandboxes, blobs.clone())?;
         let repeater = Repeater::new(sandboxes, verifier_config.clone(), blobs.clone());
         let verifier = ChildVerifier::new(provers()).with_large(provers());
@@ -215,7 +216,7 @@ impl Member {
     ) -> Result<Local, StartError> {
         let checker = match &self.checker {
             Some(checker) => checker.clone(),
-            None => checker(config, &self.blobs)?,
+            None => checker(config, &self.blobs, self.depot())?,
         };
         let stores = Stores {
             depot: self.blobs.clone(),
@@ -425,6 +426,11 @@ impl Member {
         &self.blobs
     }
 
+    /// The depot on this member's own disk.
+    pub(super) fn depot(&self) -> &Depot {
+        self.replicated.local()
+    }
+
     pub(super) fn link(&self) -> Link {
         self.link.clone()
     }
@@ -527,11 +533,12 @@ fn log_key(config: &Config) -> Result<SignerKey, StartError> {
 }
 
 /// Child processes for checks, in a process that has no worker.
-fn checker(config: &Config, blobs: &SharedBlobs) -> Result<Checker, StartError> {
+fn checker(config: &Config, blobs: &SharedBlobs, disk: &Depot) -> Result<Checker, StartError> {
     let mut provers = provers_config(config)?;
     provers.size = 1;
     let mut sandboxes = sandboxes_config(config, &provers);
     sandboxes.size = 1;
+    sandboxes.shares_disk_with = Some(disk.clone());
     let sandboxes = Sandboxes::new(sandboxes, blobs.clone())?;
     Ok(Checker::new(
         sandboxes,

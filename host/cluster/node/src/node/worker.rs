@@ -63,6 +63,7 @@ pub(super) async fn start(
     let mut sandboxes = sandboxes_config(config, &provers);
     let code_dir = sandboxes.code_dir.clone();
     sandboxes.meters = meters.clone();
+    sandboxes.shares_disk_with = member.as_ref().map(|member| member.depot().clone());
     // One more than the slots, because a single component must leave one sandbox to the others.
     sandboxes.size = slots + 1;
     let connector = Connector {

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use wasmtime::ResourceLimiter;
 
 use super::{bindings::Level, classify::LimitHit, prefault::Prefault};
+use crate::clock::Ticking;
 use crate::growth::Growth;
 use crate::limits::{Limits, TEXT_BYTES};
 
@@ -13,6 +14,7 @@ use crate::limits::{Limits, TEXT_BYTES};
 pub(crate) struct Host {
     pub(crate) limiter: Limiter,
     pub(crate) log: LogBuffer,
+    _ticking: Ticking,
 }
 
 /// Grants memory and tables up to the limits. Beyond them the call ends: an allocator that is
@@ -73,8 +75,9 @@ pub enum LogLevel {
 // === impl Host ===
 
 impl Host {
-    pub(crate) fn new(limits: &Limits) -> Self {
+    pub(crate) fn new(limits: &Limits, ticking: Ticking) -> Self {
         Self {
+            _ticking: ticking,
             limiter: Limiter {
                 growth: None,
                 memory_limit: limits.memory_bytes,
