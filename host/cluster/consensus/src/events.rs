@@ -2,7 +2,7 @@
 
 use aureole_ledger::commands::{
     CancelTask, ExpireLease, ExpireTask, FailAttempt, LeaseTask, OutgrowWorker, RecordAct,
-    RefuseTask, RegisterWeighed, SubmitLabelled, SubmitTask,
+    RefuseTask, RegisterWeighed, SubmitAs, SubmitLabelled, SubmitTask,
 };
 use aureole_ledger::{
     Act, CircuitId, Command, Completion, Digest, Outcome, Stage, State, TaskId, TaskKind,
@@ -52,7 +52,11 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::LeaseTask(LeaseTask { task, .. })
         | Command::ExpireTask(ExpireTask { task, .. })
         | Command::CancelTask(CancelTask { task, .. }) => vec![Event::TaskChanged(*task)],
-        Command::SubmitLabelled(SubmitLabelled { submit, .. }) => {
+        Command::SubmitLabelled(SubmitLabelled { submit, .. })
+        | Command::SubmitAs(SubmitAs {
+            labelled: SubmitLabelled { submit, .. },
+            ..
+        }) => {
             vec![Event::TaskChanged(submit.task)]
         }
         Command::CompleteTask(done) => ended(state, done.task, Some(&done.completion)),
@@ -88,6 +92,8 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         Command::RenewLeases { .. }
         | Command::ForgetTasks { .. }
         | Command::EraseTask { .. }
+        | Command::Audited { .. }
+        | Command::NoteHalo2Key { .. }
         | Command::ForgetErased { .. }
         | Command::ReserveWorker { .. }
         | Command::CreateWebhook { .. }

@@ -32,7 +32,9 @@ impl CommandSummary {
     /// Notes what a command is about.
     pub(crate) fn of(command: &Command) -> Self {
         match command {
-            Command::SubmitTask { .. } | Command::SubmitLabelled { .. } => Self::Submits("prove"),
+            Command::SubmitTask { .. }
+            | Command::SubmitLabelled { .. }
+            | Command::SubmitAs { .. } => Self::Submits("prove"),
             Command::RegisterPlugin { .. } => Self::Submits("inspect"),
             Command::RegisterCircuit { .. } | Command::RegisterWeighed { .. } => {
                 Self::Submits("prepare")

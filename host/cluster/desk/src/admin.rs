@@ -448,6 +448,17 @@ pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
             let detail = format!("revoked {name}");
             (Some(what.to_string()), detail.trim_end().to_owned())
         }
+        Act::TaskErased { task } => (Some(task.to_string()), "erased".to_owned()),
+        Act::WebhookCreated { webhook } => (Some(webhook.to_string()), "created".to_owned()),
+        Act::WebhookDeleted { webhook } => (Some(webhook.to_string()), "deleted".to_owned()),
+        Act::WebhookChanged { webhook, change } => {
+            let detail = match change {
+                aureole_ledger::WebhookChange::Disable => "disabled",
+                aureole_ledger::WebhookChange::Enable => "enabled",
+                aureole_ledger::WebhookChange::RotateSecret => "got a new secret",
+            };
+            (Some(webhook.to_string()), detail.to_owned())
+        }
         Act::RestoreFinished { .. } => (None, "released the held credentials".to_owned()),
         Act::TenantSuspended { tenant } => (Some(tenant.to_string()), "suspended".to_owned()),
         Act::BlobsCollected {

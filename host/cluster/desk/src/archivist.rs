@@ -482,6 +482,10 @@ async fn row(desk: &Desk, entry: &TaskEntry) -> Option<ArchivedTask> {
             .coordinator
             .read(|state| state.circuit(&circuit).map(|circuit| circuit.plugin)),
     };
+    let mut document = serde_json::to_value(&view).ok()?;
+    if let Some(submitter) = entry.submitter {
+        document[crate::erase::SUBMITTER] = hex::encode(submitter).into();
+    }
     Some(ArchivedTask {
         id: record.id,
         tenant: record.tenant.to_string(),
@@ -499,6 +503,6 @@ async fn row(desk: &Desk, entry: &TaskEntry) -> Option<ArchivedTask> {
         code: record.problem().map(|problem| problem.code.clone()),
         submitted_at_ms: record.submitted_at,
         finished_at_ms: record.finished_at.unwrap_or(record.submitted_at),
-        document: serde_json::to_value(view).ok()?,
+        document,
     })
 }

@@ -4,7 +4,8 @@
 //! erased form, and garbage collection removes the blobs that no other task refers to.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_ledger::{Millis, Refusal, TaskId, TenantId, commands};
+use aureole_ledger::commands::{self, AuditedChange};
+use aureole_ledger::{Millis, Refusal, Role, Submitter, TaskId, TaskKind, TenantId};
 use aureole_store::ArchivedTask;
 use aureole_verbs::{Caller, EraseTask};
 
@@ -14,6 +15,20 @@ use super::{Desk, Handle, no_history, refused, storage};
 /// Replaces an error's detail, which may quote a value of the input.
 const DETAIL: &str = "the detail was erased with the task";
 
+/// The member of an archived document that has the task's [`Submitter`] in hexadecimal. The API never shows it.
+pub(crate) const SUBMITTER: &str = "submitter";
+
+/// What decides whether a task may be erased.
+#[derive(Debug)]
+pub struct Erasable {
+    /// The tenant that owns it.
+    pub tenant: TenantId,
+    /// Whether it is erased already.
+    pub is_erased: bool,
+    is_proof: bool,
+    submitter: Option<String>,
+}
+
 // === impl Desk ===
 
 impl Handle<EraseTask> for Desk {
@@ -22,38 +37,64 @@ impl Handle<EraseTask> for Desk {
         caller: &Caller,
         EraseTask { task }: EraseTask,
     ) -> Result<rest::Task, Problem> {
-        let owner = self
-            .coordinator
-            .read(|state| Some(state.task(&task)?.tenant.clone()));
-        let (owner, archived) = match owner {
-            Some(owner) => (Some(owner), None),
-            None => {
-                let row = self.archived_task(task).await?;
-                let row = row.ok_or_else(|| unknown(task))?;
-                (TenantId::new(&*row.tenant).ok(), Some(row))
-            }
-        };
-        let tenant = owner.filter(|owner| caller.sees(owner));
-        let tenant = tenant.ok_or_else(|| unknown(task))?;
-        // The ledger judges the tasks that it still has.
-        if let Some(archived) = archived.as_ref().map(unarchived).transpose()? {
-            if archived.kind != rest::TaskKind::Prove {
-                return Err(refused(&Refusal::NotErasable(task)));
-            }
-            if archived.erased_at.is_some() {
-                return Ok(archived);
-            }
+        let found = self.erasable(task).await?;
+        let found = found.filter(|found| caller.sees(&found.tenant));
+        let found = found.ok_or_else(|| unknown(task))?;
+        if !found.is_proof {
+            return Err(refused(&Refusal::NotErasable(task)));
         }
-        let now = self.coordinator.now();
-        let _ = self
-            .propose(commands::EraseTask { task, tenant, now })
-            .await?;
-        tracing::info!(%task, by = %caller.credential, "a task was erased");
+        if !found.is_erased {
+            let is_own = found.submitter == Some(hex::encode(self.submitter(caller)));
+            if !is_own && !matches!(caller.role, Role::Admin | Role::Author) {
+                let detail = format!(
+                    "task {task} was not made with your credential; erase it with that one, or with the role author"
+                );
+                return Err(Problem::new(codes::access::FORBIDDEN, detail));
+            }
+            let (tenant, now) = (found.tenant, self.coordinator.now());
+            let erase = commands::EraseTask { task, tenant, now };
+            self.propose_audited(caller, AuditedChange::EraseTask(erase))
+                .await?;
+            tracing::info!(%task, by = %caller.credential, "a task was erased");
+        }
         self.task_anywhere(caller, task).await
     }
 }
 
 impl Desk {
+    /// Returns what a task remembers of the credential that makes it.
+    pub(crate) fn submitter(&self, caller: &Caller) -> Submitter {
+        let credential = caller.credential.to_string();
+        let parts = [caller.tenant.as_str().as_bytes(), credential.as_bytes()];
+        let digest = self.secret.digest("submitter", &parts);
+        digest.as_bytes().first_chunk().copied().unwrap_or_default()
+    }
+
+    /// Looks a task up in the ledger, and then in the archive.
+    ///
+    /// # Errors
+    /// The archive cannot be read, or the task's row is damaged.
+    pub async fn erasable(&self, task: TaskId) -> Result<Option<Erasable>, Problem> {
+        if let Some(entry) = self.coordinator.read(|state| state.entry(&task)) {
+            return Ok(Some(Erasable {
+                is_erased: entry.erased_at.is_some(),
+                is_proof: matches!(entry.record.kind, TaskKind::Prove { .. }),
+                submitter: entry.submitter.map(hex::encode),
+                tenant: entry.record.tenant,
+            }));
+        }
+        let Some(row) = self.archived_task(task).await? else {
+            return Ok(None);
+        };
+        let view = unarchived(&row)?;
+        Ok(TenantId::new(&*row.tenant).ok().map(|tenant| Erasable {
+            tenant,
+            is_erased: view.erased_at.is_some(),
+            is_proof: view.kind == rest::TaskKind::Prove,
+            submitter: row.document[SUBMITTER].as_str().map(str::to_owned),
+        }))
+    }
+
     /// Returns a task from the archive, in its erased form if that is still on its way there.
     ///
     /// # Errors

@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 use aureole_api::{Problem, codes};
 use aureole_coordinator::Coordinator;
+use aureole_ledger::commands::AuditedChange;
 use aureole_ledger::limits::AUDIT_WAITING_MAX;
 use aureole_ledger::{Command, State, TaskId, Visibility};
 use aureole_store::{Archive as _, ArchivedTask, Cache, Retention, SharedArchive, SqliteArchive};
@@ -179,12 +180,13 @@ impl Desk {
 }
 
 /// Refuses a tenant's audited change while many audit entries wait for the archive. Otherwise one
-/// tenant's changes could push the entries of the others out of the ledger. An unsharing and the
-/// acts of administrators always pass, and have the other half of the room.
+/// tenant's changes could push the entries of the others out of the ledger. An unsharing, the
+/// deletion of a webhook and the acts of administrators always pass, and have the other half of the room.
 pub(crate) fn admit_act(state: &State, command: &Command) -> Result<(), Problem> {
     let is_limited = match command {
         Command::SharePlugin(share) => share.visibility != Visibility::Private,
         Command::ConfigurePlugin(_) | Command::RetirePlugin(_) => true,
+        Command::Audited(audited) => !matches!(audited.change, AuditedChange::DeleteWebhook(_)),
         _ => false,
     };
     if !is_limited || state.unarchived_acts().count() < AUDIT_WAITING_MAX / 2 {

@@ -6,12 +6,14 @@
 //! Idempotency-Key, which is never stored. Our clients use 128 random bits for it.
 
 use aureole_api::{Problem, codes, rest::PluginRef};
-use aureole_ledger::{CircuitId, Digest, Idempotency, Label, Millis, Priority, TaskId, TenantId};
+use aureole_ledger::{
+    CircuitId, Digest, Idempotency, Label, Millis, Priority, Refusal, TaskId, TenantId,
+};
 use aureole_store::Secret as Private;
 use aureole_verbs::{Caller, Input, SubmitTask, Target};
 use aureole_worker_engine::Subject;
 
-use super::{Desk, blocking, plugins::sees, refused, tasks::INPUT_BYTES_MAX};
+use super::{Desk, blocking, erase::refuse_erased, plugins::sees, refused, tasks::INPUT_BYTES_MAX};
 use crate::secret::Secret;
 
 /// An input up to this size is copied and hashed in less time than a blocking thread takes to wake up.
@@ -127,8 +129,8 @@ impl Desk {
     }
 
     /// Returns the task of an earlier identical request with the same key. That task already has
-    /// its input, so nothing is stored again.
-    pub(super) fn repeated(
+    /// its input, so nothing is stored again. An expired task may have been erased, so it counts as identical.
+    pub(super) async fn repeated(
         &self,
         caller: &Caller,
         idempotency: Option<Idempotency>,
@@ -137,10 +139,22 @@ impl Desk {
             return Ok(None);
         };
         let now = self.coordinator.now();
-        self.coordinator.read(|state| {
+        let first = self.coordinator.read(|state| {
             let first = state.task_of_key(&caller.tenant, &idempotency, now);
-            first.map_err(|refusal| refused(&refusal))
-        })
+            first.map_err(Box::new)
+        });
+        // Every request under an erased task's key gets one answer. A conflict for all but the right guess would
+        // reveal the erased labels and input.
+        if let Err(refusal) = &first
+            && let Refusal::IdempotencyConflict { task } = **refusal
+        {
+            match self.ended_task(task).await {
+                Ok(task) => drop(refuse_erased(task)?),
+                Err(problem) if problem.is(codes::task::UNKNOWN) => return Ok(Some(task)),
+                Err(problem) => return Err(problem),
+            }
+        }
+        first.map_err(|refusal| refused(&refusal))
     }
 }
 

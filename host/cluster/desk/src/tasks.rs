@@ -165,7 +165,7 @@ impl Desk {
         let (plain, idempotency) = taken.await?;
         // Look for a repetition before the checks for new tasks: by now the plugin may be retired
         // or the archive down.
-        if let Some(first) = self.repeated(caller, idempotency)? {
+        if let Some(first) = self.repeated(caller, idempotency).await? {
             return self.submitted(caller, first).await;
         }
         self.history.admit(&self.coordinator)?;
@@ -205,13 +205,12 @@ impl Desk {
         // Record the trace before the task is queued, because it may be leased at once.
         self.coordinator
             .follow(fresh, traceparent(&Span::current()));
-        let outcome = match labels.is_empty() {
-            true => self.propose(submit).await,
-            false => {
-                self.propose(commands::SubmitLabelled { submit, labels })
-                    .await
-            }
+        let submit = commands::SubmitAs {
+            labelled: commands::SubmitLabelled { submit, labels },
+            submitter: self.submitter(caller),
         };
+        let level = self.coordinator.read(aureole_ledger::State::level);
+        let outcome = self.propose(submit.at_level(level)).await;
         drop((reservation, work));
         let task = match outcome {
             Ok(Outcome::TaskSubmitted { task, .. }) => task,

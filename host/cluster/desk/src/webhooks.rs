@@ -1,7 +1,7 @@
 //! Webhooks: create, list, delete, test, rotate secrets, and list or replay deliveries.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_ledger::commands;
+use aureole_ledger::commands::{self, AuditedChange};
 use aureole_ledger::limits::WEBHOOKS_OF_TENANT_MAX;
 use aureole_ledger::{
     Delivery, DeliveryState, EventKind, Failure, Settlement, State, TaskId, WebhookChange,
@@ -53,7 +53,8 @@ impl Handle<CreateWebhook> for Desk {
             created_at: self.coordinator.now(),
             missed: 0,
         };
-        let _ = self.propose(commands::CreateWebhook { webhook }).await?;
+        let change = AuditedChange::CreateWebhook(commands::CreateWebhook { webhook });
+        self.propose_audited(caller, change).await?;
         self.reveal_webhook(caller, id)
     }
 }
@@ -86,7 +87,8 @@ impl Handle<DeleteWebhook> for Desk {
     ) -> Result<(), Problem> {
         let tenant = caller.tenant.clone();
         let command = commands::DeleteWebhook { webhook, tenant };
-        self.propose(command).await.map(drop)
+        self.propose_audited(caller, AuditedChange::DeleteWebhook(command))
+            .await
     }
 }
 
@@ -270,7 +272,8 @@ impl Desk {
             change,
             now: self.coordinator.now(),
         };
-        self.propose(command).await.map(drop)
+        self.propose_audited(caller, AuditedChange::ChangeWebhook(command))
+            .await
     }
 
     /// Enforces a tenant's limit on webhooks. A repeated request for an existing webhook passes.

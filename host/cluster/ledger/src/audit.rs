@@ -1,5 +1,5 @@
-//! Administrative acts: changes of tenants, keys, plugins, workers and members, with their actor
-//! and time.
+//! Administrative acts: changes of tenants, keys, plugins, webhooks, workers and members, and erasures, with
+//! their actor and time.
 
 use std::collections::VecDeque;
 
@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits::{AUDIT_KEPT, AUDIT_WAITING_MAX};
 use crate::{
-    ArchiveMark, Digest, KeyId, Millis, PluginSettings, Quotas, Revoked, Role, TenantId,
-    Visibility, WorkerId,
+    ArchiveMark, Digest, KeyId, Millis, PluginSettings, Quotas, Revoked, Role, TaskId, TenantId,
+    Visibility, WebhookChange, WebhookId, WorkerId,
 };
 
 /// One act.
@@ -135,6 +135,28 @@ pub enum Act {
         /// The tenant.
         tenant: TenantId,
     },
+    /// A finished task was erased.
+    TaskErased {
+        /// The task.
+        task: TaskId,
+    },
+    /// A webhook was created. Its URL is left out, because a URL may hold a secret.
+    WebhookCreated {
+        /// The webhook.
+        webhook: WebhookId,
+    },
+    /// A webhook was disabled, enabled, or given a new secret.
+    WebhookChanged {
+        /// The webhook.
+        webhook: WebhookId,
+        /// The change.
+        change: WebhookChange,
+    },
+    /// A webhook was deleted.
+    WebhookDeleted {
+        /// The webhook.
+        webhook: WebhookId,
+    },
 }
 
 /// The newest acts, up to the ledger's limit, and the acts that are not archived yet.
@@ -226,6 +248,10 @@ impl Act {
             Self::PluginConfigured { .. } => "plugin_configured",
             Self::CertificateRevoked { .. } => "certificate_revoked",
             Self::RestoreFinished { .. } => "restore_finished",
+            Self::TaskErased { .. } => "task_erased",
+            Self::WebhookCreated { .. } => "webhook_created",
+            Self::WebhookChanged { .. } => "webhook_changed",
+            Self::WebhookDeleted { .. } => "webhook_deleted",
         }
     }
 }

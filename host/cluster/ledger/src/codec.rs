@@ -21,7 +21,7 @@ const STATE_MAGIC: [u8; 8] = *b"AURLEDGR";
 /// The version of the state's layout, written after the magic word. Each level has its own version,
 /// even if it appends no field. A new enum variant may appear anywhere in the state, so an older
 /// build must refuse the state by its version before it decodes the body.
-const STATE_VERSION: u16 = 21;
+const STATE_VERSION: u16 = 22;
 
 /// The difference between a state's version and its level.
 const VERSIONS_BEFORE_LEVELS: u16 = 7;
@@ -39,19 +39,20 @@ const _: () = assert!(
 /// version writes for empty values. `None` for an unsupported version.
 const fn lacking(version: u16) -> Option<&'static [u8]> {
     match version {
-        LEVEL_0_VERSION => Some(&[0; 30]),
-        8 | 9 => Some(&[0; 28]),
-        10 => Some(&[0; 27]),
-        11 => Some(&[0; 26]),
-        12 => Some(&[0; 24]),
-        13 => Some(&[0; 23]),
-        14 => Some(&[0; 20]),
-        15 => Some(&[0; 19]),
-        16 => Some(&[0; 16]),
-        17 => Some(&[0; 13]),
-        18 => Some(&[0; 11]),
-        19 => Some(&[0; 8]),
-        20 => Some(&[0; 2]),
+        LEVEL_0_VERSION => Some(&[0; 32]),
+        8 | 9 => Some(&[0; 30]),
+        10 => Some(&[0; 29]),
+        11 => Some(&[0; 28]),
+        12 => Some(&[0; 26]),
+        13 => Some(&[0; 25]),
+        14 => Some(&[0; 22]),
+        15 => Some(&[0; 21]),
+        16 => Some(&[0; 18]),
+        17 => Some(&[0; 15]),
+        18 => Some(&[0; 13]),
+        19 => Some(&[0; 10]),
+        20 => Some(&[0; 4]),
+        21 => Some(&[0; 2]),
         STATE_VERSION => Some(&[]),
         _ => None,
     }

@@ -12,6 +12,7 @@
 )]
 
 mod attempts;
+mod audited;
 mod ceremony;
 mod certificates;
 mod charges;
@@ -20,6 +21,7 @@ mod claims;
 mod cluster;
 mod endings;
 mod erasures;
+mod halo2_keys;
 mod holders;
 mod log;
 mod measured;
@@ -44,6 +46,7 @@ use serde::{Deserialize, Serialize};
 pub use self::attempts::{
     Acceptance, AttemptRef, CompleteTask, Completion, LeaseTask, RenewLeases,
 };
+pub use self::audited::{Audited, AuditedChange};
 pub use self::ceremony::{KeepCeremony, KeepParams};
 pub use self::certificates::NoteWorker;
 pub use self::circuits::{RegisterCircuit, RegisterWeighed};
@@ -53,6 +56,7 @@ pub use self::endings::{
     ExpireLease, ExpireTask, Expiry, FailAttempt, LoseLease, OutgrowWorker, RefuseTask,
 };
 pub use self::erasures::{EraseTask, ForgetErased};
+pub use self::halo2_keys::NoteHalo2Key;
 pub use self::holders::{DismissMember, NoteMember, NoteReplaced};
 pub use self::measured::{CompleteMeasured, FailMeasured};
 pub use self::offers::OfferKey;
@@ -64,7 +68,8 @@ pub use self::shares::SetWeight;
 pub use self::sharing::{RetirePlugin, SharePlugin};
 pub use self::spares::{UseCircuit, WeighCircuit};
 pub use self::tasks::{
-    CancelTask, ForgetTasks, Idempotency, ReserveWorker, SubmitLabelled, SubmitTask,
+    CancelTask, ForgetTasks, Idempotency, ReserveWorker, SubmitAs, SubmitLabelled, SubmitTask,
+    Submitter,
 };
 pub use self::tenants::{CreateKey, PutTenant, RevokeKey};
 pub use self::trust::TrustWorker;
@@ -219,6 +224,11 @@ commands! {
         SubmitLabelled at submit.now,
         EraseTask at now,
         ForgetErased at now,
+    ]
+    level 15: [
+        SubmitAs at labelled.submit.now,
+        Audited at now,
+        NoteHalo2Key,
     ]
 }
 

@@ -108,6 +108,12 @@ impl State {
         removal.is_some_and(|it| it.holds)
     }
 
+    /// Returns the certificates of the members that were removed, and not added again.
+    pub fn removed_certificates(&self) -> impl Iterator<Item = CertificateId> {
+        let removals = self.facts().holders.removals.iter();
+        removals.filter_map(|(certificate, removal)| removal.holds.then_some(*certificate))
+    }
+
     /// Returns the list as it will be after these commands. It skips those that cannot change the list.
     pub fn denylist_after<'a>(&self, commands: impl Iterator<Item = &'a Command>) -> Denylist {
         let mut later = self.clone();

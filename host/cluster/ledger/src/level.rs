@@ -10,7 +10,7 @@ use crate::{Act, ArchiveMark, PluginSettings, REVOCATION_LEVEL, State};
 /// inside a command, or a field of the state, or that changes what a command does. The first
 /// release has 2. A new cluster has 0 until all its members have told the leader their build's
 /// level.
-pub const LEVEL: u32 = 14;
+pub const LEVEL: u32 = 15;
 
 /// The level from which an operator can finish a restore.
 pub const RESTORE_LEVEL: u32 = 13;
@@ -18,6 +18,10 @@ pub const RESTORE_LEVEL: u32 = 13;
 /// The level from which ended keys and retired plugins make room for new ones, and the owners of
 /// names have a limit.
 pub const ROOM_LEVEL: u32 = 14;
+
+/// The level from which erasures and webhooks are audited, a task knows its submitter, and the copies of the history
+/// expire and heal together.
+pub const AUDITED_LEVEL: u32 = 15;
 
 // === impl ArchiveMark ===
 
@@ -48,6 +52,10 @@ impl Act {
             Self::PluginConfigured { .. } => PluginSettings::LEVEL,
             Self::CertificateRevoked { .. } => REVOCATION_LEVEL,
             Self::RestoreFinished { .. } | Self::TenantSuspended { .. } => RESTORE_LEVEL,
+            Self::TaskErased { .. }
+            | Self::WebhookCreated { .. }
+            | Self::WebhookChanged { .. }
+            | Self::WebhookDeleted { .. } => AUDITED_LEVEL,
         }
     }
 }

@@ -52,7 +52,7 @@ pub use certificate::{
 };
 pub use circuit::{CircuitFacts, CircuitRecord, CircuitState};
 pub use codec::{CommandError, StateError};
-pub use commands::{Acceptance, AttemptRef, Command, Completion, Expiry, Idempotency};
+pub use commands::{Acceptance, AttemptRef, Command, Completion, Expiry, Idempotency, Submitter};
 pub use demand::{PluginBackends, UnmetRequirement, has_second_worker, is_workers_refusal};
 pub use denylist::{Denylist, Seat};
 pub use estimate::{Basis, Estimate, Measured, MemoryNeed, ProvingSpeed, speedup};
@@ -63,7 +63,7 @@ pub use ids::{
 };
 pub use key::KeyRecord;
 pub use label::Label;
-pub use level::{LEVEL, RESTORE_LEVEL, ROOM_LEVEL};
+pub use level::{AUDITED_LEVEL, LEVEL, RESTORE_LEVEL, ROOM_LEVEL};
 pub use outage::Outage;
 pub use outcome::{LogLeaf, Outcome, Refusal};
 pub use placement::{WorkerHealth, WorkerView};

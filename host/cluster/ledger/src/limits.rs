@@ -236,10 +236,10 @@ pub const SUBJECT_BYTES_MAX: usize = 260;
 /// bytes each, the snapshot stays small.
 pub const AUDIT_KEPT: usize = 500;
 
-/// Administrative acts that the ledger keeps while they are not archived: a megabyte, and enough
-/// for years in most clusters. Above the limit, the oldest are forgotten. The leader also writes a
+/// Administrative acts that the ledger keeps while they are not archived: four megabytes, and
+/// twice the erasures that may wait. Above the limit, the oldest are forgotten. The leader also writes a
 /// log line for each act.
-pub const AUDIT_WAITING_MAX: usize = 5_000;
+pub const AUDIT_WAITING_MAX: usize = 20_000;
 
 /// Acts that the archive takes at a time.
 pub const AUDIT_BATCH: usize = 128;

@@ -157,6 +157,8 @@ pub enum Outcome {
     CircuitsReleased,
     /// The task is erased, by this command or an earlier one.
     TaskErased,
+    /// The digest of a halo2 key was recorded.
+    Halo2KeyNoted,
 }
 
 /// A leaf that a command appended to the log of proofs.

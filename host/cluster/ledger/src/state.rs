@@ -147,6 +147,10 @@ pub(crate) struct Facts {
     pub(crate) labels: BTreeMap<TaskId, Shared<Vec<Label>>>,
     /// When each task was erased, until the archive has the task in its erased form.
     pub(crate) erasures: BTreeMap<TaskId, Millis>,
+    /// The credentials that made the tasks in `tasks`.
+    pub(crate) submitters: BTreeMap<TaskId, crate::Submitter>,
+    /// The digests of halo2's own keys, by the circuits' key digests.
+    pub(crate) halo2_keys: BTreeMap<Digest, Digest>,
 }
 
 /// The ledger's state: everything that was ever accepted and not forgotten.
@@ -219,11 +223,6 @@ impl State {
 
     pub(crate) fn advance_time(&mut self, now: Millis) {
         self.facts.time = self.facts.time.max(now);
-    }
-
-    /// Returns the default ceremony's largest parameters, if any were imported.
-    pub const fn ceremony(&self) -> Option<CeremonyParams> {
-        self.facts.ceremony
     }
 
     /// Returns a plugin by its component.
@@ -497,6 +496,7 @@ impl State {
         };
         self.index.remove(&task);
         self.facts.bills.tasks.remove(id);
+        self.facts.submitters.remove(id);
         if let Some(idempotency) = &task.idempotency {
             self.facts.idempotency.remove(&idempotency.key);
             let spent = &mut self.facts.spent;

@@ -400,6 +400,7 @@ impl Inner {
         let key = || self.verifier.key(facts.circuit_digest);
         let key = self.ask_verifier(&stored(facts), key).await?;
         if (key.digest, key.proof_bytes) == (facts.key_digest, facts.proof_bytes) {
+            self.note_halo2_key(facts, key.halo2).await;
             return Ok(());
         }
         let detail = format!(

@@ -3,11 +3,12 @@
 //! A key's digest covers the names of gates, and halo2's key does not. So a proof under a revoked key would verify
 //! again once its file named a twin's digest. Each twin gets a revocation of its own in the ledger.
 //!
-//! Reports only narrow the search. The leader's verifier decides, because a revocation cannot be undone.
+//! The leader's verifier decides, because a revocation cannot be undone. The ledger keeps its digest of each halo2 key.
+//! For an older circuit without one, reports narrow the search before a key is made.
 
 use std::collections::BTreeMap;
 
-use aureole_ledger::commands::RevokeVerifyingKey;
+use aureole_ledger::commands::{NoteHalo2Key, RevokeVerifyingKey};
 use aureole_ledger::limits::REASON_BYTES_MAX;
 use aureole_ledger::{
     CircuitFacts, CircuitRecord, CircuitState, Digest, Outcome, Problem, State, codes,
@@ -90,7 +91,9 @@ impl Inner {
         other: &CircuitFacts,
         actor: &str,
     ) -> Result<bool, Problem> {
-        if self.outline(revoked).await? != self.outline(other).await?
+        let is_noted = |facts: &CircuitFacts| self.noted_halo2_key(facts).is_some();
+        let needs_key = !is_noted(revoked) || !is_noted(other);
+        if (needs_key && self.outline(revoked).await? != self.outline(other).await?)
             || self.halo2_key(revoked).await? != self.halo2_key(other).await?
         {
             return Ok(false);
@@ -129,10 +132,32 @@ impl Inner {
         Ok(shape.chain([&setup["params_digest"]]).cloned().collect())
     }
 
+    fn noted_halo2_key(&self, facts: &CircuitFacts) -> Option<Digest> {
+        let key = &facts.key_digest;
+        self.consensus.read(|state| state.halo2_key(key))
+    }
+
+    /// Returns the digest of a circuit's halo2 key. The first call makes the key, unless the verifier still has it.
     async fn halo2_key(&self, facts: &CircuitFacts) -> Result<Digest, Problem> {
+        if let Some(noted) = self.noted_halo2_key(facts) {
+            return Ok(noted);
+        }
         self.verifier.expect_key(facts);
         let key = || self.verifier.key(facts.circuit_digest);
-        Ok(self.ask_verifier(&stored(facts), key).await?.halo2)
+        let halo2 = self.ask_verifier(&stored(facts), key).await?.halo2;
+        self.note_halo2_key(facts, halo2).await;
+        Ok(halo2)
+    }
+
+    /// A digest that is not recorded, as during an upgrade, only costs the making of its key later.
+    pub(super) async fn note_halo2_key(&self, facts: &CircuitFacts, halo2: Digest) {
+        if self.noted_halo2_key(facts).is_some() {
+            return;
+        }
+        let key = facts.key_digest;
+        if let Err(error) = self.propose(NoteHalo2Key { key, halo2 }.into()).await {
+            tracing::debug!(%key, %error, "the digest of a halo2 key is not recorded");
+        }
     }
 }
 

@@ -53,6 +53,7 @@ impl EraseTask {
         }
         state.facts_mut().erasures.insert(self.task, self.now);
         state.remove_labels(&self.task);
+        state.facts_mut().submitters.remove(&self.task);
         state.remove_deliveries(&self.tenant, self.task);
         Ok(Outcome::TaskErased)
     }

@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Step;
 use super::charges::Charge;
+use super::{Command, Step};
 use crate::limits::SPENT_KEY_KEPT_MS;
 use crate::task::new_task;
 use crate::{
-    CircuitId, CircuitRecord, CircuitState, Digest, Label, Millis, Outcome, PendingUploads,
-    Priority, Problem, Refusal, Reservation, State, TaskId, TaskKind, TaskPhase, TaskRecord,
-    TaskState, TenantId, WorkerId, codes,
+    AUDITED_LEVEL, CircuitId, CircuitRecord, CircuitState, Digest, Label, Millis, Outcome,
+    PendingUploads, Priority, Problem, Refusal, Reservation, State, TaskId, TaskKind, TaskPhase,
+    TaskRecord, TaskState, TenantId, WorkerId, codes,
 };
 
 /// Queues a proof. The sealed input is in the depot.
@@ -43,6 +43,18 @@ pub struct SubmitLabelled {
     /// The labels.
     pub labels: Vec<Label>,
 }
+
+/// Queues a proof as [`SubmitLabelled`] does, and remembers which credential may erase it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SubmitAs {
+    /// The submission. It may have no labels.
+    pub labelled: SubmitLabelled,
+    /// The credential that made it.
+    pub submitter: Submitter,
+}
+
+/// Half a keyed digest of a credential. A token's subject names a person, so it is not stored itself.
+pub type Submitter = [u8; 16];
 
 /// An idempotency key, which prevents double submission. It is scoped to the submitter before it is
 /// hashed.
@@ -141,8 +153,34 @@ impl SubmitLabelled {
             task,
             created: true,
         } = outcome
+            && !self.labels.is_empty()
         {
             state.insert_labels(task, &self.labels);
+        }
+        Ok(outcome)
+    }
+}
+
+// === impl SubmitAs ===
+
+impl SubmitAs {
+    /// Returns the command for a cluster of this level. A member of 0.2.0 knows no submitters.
+    pub fn at_level(self, level: u32) -> Command {
+        match (level >= AUDITED_LEVEL, self.labelled.labels.is_empty()) {
+            (true, _) => self.into(),
+            (false, false) => self.labelled.into(),
+            (false, true) => self.labelled.submit.into(),
+        }
+    }
+
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let outcome = self.labelled.apply(state)?;
+        if let Outcome::TaskSubmitted {
+            task,
+            created: true,
+        } = outcome
+        {
+            state.facts_mut().submitters.insert(task, self.submitter);
         }
         Ok(outcome)
     }

@@ -27,6 +27,11 @@ impl CeremonyParams {
 // === impl State ===
 
 impl State {
+    /// Returns the default ceremony's largest parameters, if any were imported.
+    pub const fn ceremony(&self) -> Option<CeremonyParams> {
+        self.facts.ceremony
+    }
+
     /// Returns all parameters with the names of their ceremonies. One may come twice.
     pub fn ceremonies(&self) -> impl Iterator<Item = (&str, CeremonyParams)> {
         let named = self.facts.ceremonies.iter().flat_map(|(name, sizes)| {

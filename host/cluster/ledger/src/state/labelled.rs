@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::listed::{MergedTasks, Submitted};
 use super::{Facts, State};
-use crate::{Digest, Label, Millis, TaskId, TaskPhase, TaskRecord, TenantId};
+use crate::{Digest, Label, Millis, Submitter, TaskId, TaskPhase, TaskRecord, TenantId};
 
 /// Half a digest of a label and of the tenant whose list it is. Every entry has this size, however
 /// long its label is.
@@ -29,6 +29,8 @@ pub struct TaskEntry {
     pub record: TaskRecord,
     /// Its labels.
     pub labels: Vec<Label>,
+    /// The credential that made it, unless it is erased or from before level 15.
+    pub submitter: Option<Submitter>,
     /// When it was erased.
     pub erased_at: Option<Millis>,
     /// Its billed processor time.
@@ -90,6 +92,7 @@ impl State {
         TaskEntry {
             record: record.clone(),
             labels: self.labels(&record.id).to_vec(),
+            submitter: self.facts.submitters.get(&record.id).copied(),
             erased_at: self.erasures().get(&record.id).copied(),
             processor_ms: self.processor_ms(&record.id),
         }

@@ -215,9 +215,9 @@ fn the_log_of_a_release_still_gives_its_snapshot() {
 #[test]
 fn the_state_is_encoded_in_the_format_of_the_clusters_level() {
     let mut ledger = Ledger::with_proof();
-    for (level, version) in
-        (0..=LEVEL).zip([6_u16, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21])
-    {
+    for (level, version) in (0..=LEVEL).zip([
+        6_u16, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22,
+    ]) {
         let _ = ledger.apply(&RaiseLevel { level }.into());
         let bytes = ledger.state.encode().unwrap();
         assert_eq!(bytes[8..10], version.to_be_bytes());
@@ -264,8 +264,12 @@ fn has_variants<T: DeserializeOwned>(by_level: [usize; LEVELS]) {
 /// `Command::level`.
 #[test]
 fn the_number_of_enum_variants_is_pinned_for_each_level() {
-    has_variants::<Command>([34, 36, 36, 37, 38, 40, 41, 43, 44, 46, 49, 49, 50, 53, 57]);
-    has_variants::<Act>([12, 13, 13, 13, 13, 13, 13, 13, 13, 13, 14, 14, 15, 17, 17]);
+    has_variants::<Command>([
+        34, 36, 36, 37, 38, 40, 41, 43, 44, 46, 49, 49, 50, 53, 57, 60,
+    ]);
+    has_variants::<Act>([
+        12, 13, 13, 13, 13, 13, 13, 13, 13, 13, 14, 14, 15, 17, 17, 21,
+    ]);
     has_variants::<Completion>([3; LEVELS]);
     has_variants::<Expiry>([3; LEVELS]);
     has_variants::<Failure>([9; LEVELS]);
@@ -273,12 +277,15 @@ fn the_number_of_enum_variants_is_pinned_for_each_level() {
     has_variants::<Settlement>([2; LEVELS]);
     has_variants::<Stage>([8; LEVELS]);
     has_variants::<Visibility>([3; LEVELS]);
-    has_variants::<WebhookChange>([0, 0, 0, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3]);
-    has_variants::<SharedService>([0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 2, 2, 2, 2]);
-    has_variants::<aureole_ledger::Naming>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3, 3, 3]);
-    has_variants::<aureole_ledger::Revoked>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2]);
+    has_variants::<WebhookChange>([0, 0, 0, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3]);
+    has_variants::<SharedService>([0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 2, 2, 2, 2, 2]);
+    has_variants::<aureole_ledger::Naming>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3, 3, 3, 3]);
+    has_variants::<aureole_ledger::Revoked>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 2]);
     has_variants::<aureole_ledger::CertificateOrigin>([
-        0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3,
+        0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3, 3,
+    ]);
+    has_variants::<aureole_ledger::commands::AuditedChange>([
+        0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 4,
     ]);
     // Bits of a webhook's set.
     has_variants::<EventKind>([3; LEVELS]);
@@ -351,12 +358,12 @@ fn a_foreign_or_damaged_state_is_refused() {
     foreign[0] ^= 1;
     assert!(matches!(decode(&foreign), StateError::Header { .. }));
     let mut newer = bytes.clone();
-    newer[9] = 22;
+    newer[9] = 23;
     assert_eq!(
         decode(&newer),
         StateError::Version {
-            found: 22,
-            known: 21
+            found: 23,
+            known: 22
         }
     );
     assert!(decode(&newer).is_newer());
@@ -365,7 +372,7 @@ fn a_foreign_or_damaged_state_is_refused() {
         decode(&newer),
         StateError::Version {
             found: 1,
-            known: 21
+            known: 22
         }
     );
     assert!(!decode(&newer).is_newer());
