@@ -5,8 +5,9 @@
 #   deployments/scripts/backup.sh [HOW] OUT FOLDER...      such as OUT target/services/coordinator-{1,2,3}
 #   deployments/scripts/backup.sh --part [HOW] OUT FOLDER  one machine's part: run it on each, keep all parts
 #
-# --without-inputs (before OUT) omits the keys of private inputs, so that no input can ever be read from OUT.
-# After a restore, unfinished tasks then fail with task.input_lost and must be submitted again.
+# No private input can be read from OUT. After a restore, unfinished tasks fail with task.input_lost and must be
+# submitted again. --with-inputs (before OUT) adds the keys of their inputs, as for a move: whoever has OUT can then read
+# those inputs for ever. --without-inputs says the default.
 #
 # If two folders have the same name, give a FOLDER as NAME=FOLDER. HOW is one of
 #
@@ -20,7 +21,7 @@
 # AUREOLE_ARCHIVE_PASSWORD_FILE  the file with its password
 #
 # OUT must not exist, and only its owner can read it. It gets a file for each folder, archive.dump, and SHA256SUMS.
-# It holds the keys of the coordinators, of the log, and of the inputs of unfinished tasks, but neither admin.key nor
+# It holds the keys of the coordinators and of the log, but neither admin.key nor
 # ca.key. Links are followed. Compiled code, parameters and proving keys are omitted: nodes rebuild them.
 # Exit status: 0 when the backup is on disk and checked, 1 on failure, 2 if a prerequisite is missing or an
 # argument is refused.
@@ -34,19 +35,20 @@ here=$(dirname "$0")
 # shellcheck source=SCRIPTDIR/trial-config.sh
 . "$here/trial-config.sh"
 
-part=no how=stopped
+part=no how=stopped inputs=without
 left_out=(-path ./code -o -path ./gpu-code -o -path ./params -o -path ./pid -o -path ./log -o -path ./lost+found -o -path './*/lost+found')
 while [ $# -gt 0 ]; do
     case $1 in
         --part) part=yes ;;
         --running | --paused) how=${1#--} ;;
-        --without-inputs) left_out+=(-o -path './vault/keys/*' -o -path './vault/tmp/*') ;;
+        --with-inputs | --without-inputs) inputs=${1#--} inputs=${inputs%-inputs} ;;
         --*) refuse "unknown option '$1'; see the comment at the top of $0" ;;
         *) break ;;
     esac
     shift
 done
-[ $# -ge 2 ] || refuse "usage: $0 [--part] [--running | --paused] [--without-inputs] OUT FOLDER..."
+[ "$inputs" = with ] || left_out+=(-o -path './vault/keys/*' -o -path './vault/tmp/*')
+[ $# -ge 2 ] || refuse "usage: $0 [--part] [--running | --paused] [--with-inputs] OUT FOLDER..."
 [ "$part$how" != yesrunning ] || refuse "--running cannot be combined with --part: stop all coordinators first"
 shown=$1 out=$(realpath -m -- "$1")
 shift
@@ -186,6 +188,11 @@ sync "$work"/* "$work"
 bash "$here/restore.sh" --check "$work" > /dev/null || { echo "the copy cannot be restored, so $shown was not made" >&2; exit 1; }
 mv --no-target-directory "$work" "$out"
 echo "$shown is complete; it holds private keys, but neither admin.key nor ca.key"
+if [ "$inputs" = with ]; then
+    echo "the private inputs of unfinished tasks can be read from it"
+else
+    echo "it has no key to a private input, so tasks that are unfinished now fail after a restore (see --with-inputs)"
+fi
 if [ -z "${AUREOLE_ARCHIVE_URL:-}" ] && [ -n "$(setting "${folders[0]}/node.toml" archive url)" ]; then
     echo "it lacks the history in PostgreSQL, because AUREOLE_ARCHIVE_URL is not set: dump that database now"
 fi

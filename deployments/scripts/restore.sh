@@ -11,9 +11,9 @@
 # It needs a database of its own, and a prefix of its own in AUREOLE_STORE_URL, if the original has those.
 #
 # The log of proofs goes on under a new key, because the old one may have signed proofs that BACKUP lacks.
-# BACKUP also lacks later revocations, so older keys and certificates are held until `aureole admin finish-restore`.
+# BACKUP also lacks later revocations and erasures, so older keys and certificates are held until `aureole admin finish-restore`.
 # --same-log (before BACKUP) keeps the key, and holds nothing. Use it only to move a cluster that was stopped before
-# the backup and has not run since, and only once for that backup.
+# the backup and has not run since, and only once for that backup. Its waiting tasks need backup.sh --with-inputs.
 #
 # AUREOLE_ADMIN   the folder `admin` of `cluster init`; default: the one beside the coordinators' folders. Its
 #                 certificate is not held, its first key and its ca.pem replace the backup's, and a ca.key beside
