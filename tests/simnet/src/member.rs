@@ -265,6 +265,7 @@ async fn look(
     members: &mut MembersClient<MembersServer<MembersService>>,
 ) -> turmoil::Result {
     let request = v1::MembersRequest {
+        recount: None,
         forwarded: true,
         brief: false,
     };

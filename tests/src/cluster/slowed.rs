@@ -276,6 +276,7 @@ impl SlowCluster {
         let mut newest = None;
         for (_, members) in self.clients.values() {
             let request = MembersRequest {
+                recount: None,
                 forwarded: true,
                 brief: true,
             };

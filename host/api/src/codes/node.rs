@@ -13,6 +13,9 @@ codes! {
     NO_LEADER = "node.no_leader", 503, "the cluster has no leader at the moment",
         "The coordinators must elect a leader before they can store changes.",
         "Try again after Retry-After.";
+    SLOW = "node.slow", 503, "the leader did not answer in time",
+        "The cluster has a leader, but the request took longer than a gateway waits. It may still take effect.",
+        "Try again after Retry-After. Repeat a submission with the same Idempotency-Key.";
     UPGRADING = "node.upgrading", 503, "a coordinator or worker still has an earlier version",
         "The request needs a feature that a coordinator or worker does not have yet. The detail says which.",
         "Ask the operator to upgrade or remove it. Other requests work meanwhile, unless a coordinator is older than 0.2.0.";

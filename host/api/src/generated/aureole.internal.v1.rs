@@ -4257,7 +4257,7 @@ pub mod renewal_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
-/// A position in the history, a page or a mark, as the crate `aureole-store` writes them in JSON.
+/// A position in the history, a page, a mark or another value, as the crate `aureole-store` writes them in JSON.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct HistoryJson {
     #[prost(bytes = "vec", tag = "1")]
@@ -4392,6 +4392,72 @@ pub mod history_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.History", "Reach"));
             self.inner.unary(req, path, codec).await
         }
+        /// Takes a span of keys and the digest of the caller's rows there. If this member's rows differ, it sends their digests.
+        pub async fn compare(
+            &mut self,
+            request: impl tonic::IntoRequest<super::HistoryJson>,
+        ) -> std::result::Result<tonic::Response<super::HistoryJson>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.internal.v1.History/Compare",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.internal.v1.History", "Compare"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Sends the rows with the given keys, as a page.
+        pub async fn rows(
+            &mut self,
+            request: impl tonic::IntoRequest<super::HistoryJson>,
+        ) -> std::result::Result<tonic::Response<super::HistoryJson>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.internal.v1.History/Rows",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.internal.v1.History", "Rows"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Sends this member's settings for retention. Members with PostgreSQL answer this too.
+        pub async fn retention(
+            &mut self,
+            request: impl tonic::IntoRequest<super::HistoryJson>,
+        ) -> std::result::Result<tonic::Response<super::HistoryJson>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.internal.v1.History/Retention",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.internal.v1.History", "Retention"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -4419,6 +4485,21 @@ pub mod history_server {
             &self,
             request: tonic::Request<super::HistoryJson>,
         ) -> std::result::Result<tonic::Response<super::ReachReply>, tonic::Status>;
+        /// Takes a span of keys and the digest of the caller's rows there. If this member's rows differ, it sends their digests.
+        async fn compare(
+            &self,
+            request: tonic::Request<super::HistoryJson>,
+        ) -> std::result::Result<tonic::Response<super::HistoryJson>, tonic::Status>;
+        /// Sends the rows with the given keys, as a page.
+        async fn rows(
+            &self,
+            request: tonic::Request<super::HistoryJson>,
+        ) -> std::result::Result<tonic::Response<super::HistoryJson>, tonic::Status>;
+        /// Sends this member's settings for retention. Members with PostgreSQL answer this too.
+        async fn retention(
+            &self,
+            request: tonic::Request<super::HistoryJson>,
+        ) -> std::result::Result<tonic::Response<super::HistoryJson>, tonic::Status>;
     }
     /// The history of finished tasks between coordinators that each keep a copy of it in SQLite.
     #[derive(Debug)]
@@ -4568,6 +4649,135 @@ pub mod history_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ReachSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/aureole.internal.v1.History/Compare" => {
+                    #[allow(non_camel_case_types)]
+                    struct CompareSvc<T: History>(pub Arc<T>);
+                    impl<T: History> tonic::server::UnaryService<super::HistoryJson>
+                    for CompareSvc<T> {
+                        type Response = super::HistoryJson;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::HistoryJson>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as History>::compare(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CompareSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/aureole.internal.v1.History/Rows" => {
+                    #[allow(non_camel_case_types)]
+                    struct RowsSvc<T: History>(pub Arc<T>);
+                    impl<T: History> tonic::server::UnaryService<super::HistoryJson>
+                    for RowsSvc<T> {
+                        type Response = super::HistoryJson;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::HistoryJson>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as History>::rows(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RowsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/aureole.internal.v1.History/Retention" => {
+                    #[allow(non_camel_case_types)]
+                    struct RetentionSvc<T: History>(pub Arc<T>);
+                    impl<T: History> tonic::server::UnaryService<super::HistoryJson>
+                    for RetentionSvc<T> {
+                        type Response = super::HistoryJson;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::HistoryJson>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as History>::retention(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RetentionSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -5016,6 +5226,29 @@ pub struct MembersRequest {
     /// Leaves out the state digest, which needs a read of the whole ledger.
     #[prost(bool, tag = "2")]
     pub brief: bool,
+    /// Set by a leader that is about to change the voters: the member counts what it lacks, and answers with `holdings`.
+    #[prost(message, optional, tag = "3")]
+    pub recount: ::core::option::Option<Recount>,
+}
+/// Indexes of log entries. A count is as recent as the last entry that was applied when it began.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Recount {
+    /// The member waits a few seconds for a count that is this recent.
+    #[prost(uint64, tag = "1")]
+    pub wanted: u64,
+    /// An earlier count than this is worthless.
+    #[prost(uint64, tag = "2")]
+    pub needed: u64,
+}
+/// What a member has of the cluster's data.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Holdings {
+    /// The blobs and inputs' keys that it lacks, and that another member may have. Absent while it has no recent count.
+    #[prost(uint64, optional, tag = "1")]
+    pub lacking: ::core::option::Option<u64>,
+    /// Absent if its copy of the history is whole. Otherwise the tasks that it has fetched since its start.
+    #[prost(uint64, optional, tag = "2")]
+    pub fetched_tasks: ::core::option::Option<u64>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AddMemberRequest {
@@ -5029,6 +5262,9 @@ pub struct AddMemberRequest {
     /// Set by a member that forwards the request: the original caller, for the audit trail.
     #[prost(string, optional, tag = "4")]
     pub actor: ::core::option::Option<::prost::alloc::string::String>,
+    /// Makes the change even if no majority of the voters after it has all data.
+    #[prost(bool, tag = "5")]
+    pub accept_loss: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RemoveMemberRequest {
@@ -5039,6 +5275,9 @@ pub struct RemoveMemberRequest {
     /// As in AddMemberRequest.
     #[prost(string, optional, tag = "3")]
     pub actor: ::core::option::Option<::prost::alloc::string::String>,
+    /// As in AddMemberRequest.
+    #[prost(bool, tag = "4")]
+    pub accept_loss: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TransferLeaderRequest {
@@ -5083,6 +5322,12 @@ pub struct ClusterStatus {
     /// The cluster's level: no command above it is written to the log, and every member's build has it.
     #[prost(uint32, tag = "10")]
     pub level: u32,
+    /// The answer to a `recount`. A member of 0.2.0 sends none.
+    #[prost(message, optional, tag = "11")]
+    pub holdings: ::core::option::Option<Holdings>,
+    /// In the answer to a change that needed `accept_loss`: what the voters lacked.
+    #[prost(string, optional, tag = "12")]
+    pub accepted_loss: ::core::option::Option<::prost::alloc::string::String>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MemberStatus {
@@ -5284,8 +5529,8 @@ pub mod members_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Members", "Transfer"));
             self.inner.unary(req, path, codec).await
         }
-        /// Records an act in the audit trail, if the called member is the leader. Only members may call
-        /// it.
+        /// Commits an act or another audited command, if the called member is the leader. Only members
+        /// may call it.
         pub async fn record(
             &mut self,
             request: impl tonic::IntoRequest<super::RecordActRequest>,
@@ -5343,8 +5588,8 @@ pub mod members_server {
             &self,
             request: tonic::Request<super::TransferLeaderRequest>,
         ) -> std::result::Result<tonic::Response<super::ClusterStatus>, tonic::Status>;
-        /// Records an act in the audit trail, if the called member is the leader. Only members may call
-        /// it.
+        /// Commits an act or another audited command, if the called member is the leader. Only members
+        /// may call it.
         async fn record(
             &self,
             request: tonic::Request<super::RecordActRequest>,

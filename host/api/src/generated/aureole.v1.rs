@@ -2791,6 +2791,7 @@ pub struct ListTasksRequest {
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ListTasksReply {
+    /// If few match the filters, a page before the last may be short or empty.
     #[prost(message, repeated, tag = "1")]
     pub tasks: ::prost::alloc::vec::Vec<Task>,
     /// The value for `before` to get the next page. Absent on the last page.
@@ -3695,8 +3696,8 @@ pub struct Act {
     /// The kind of act, such as `key_created`.
     #[prost(string, tag = "5")]
     pub act: ::prost::alloc::string::String,
-    /// The changed object: an API key's public part, the digest of a plugin or a verifying key, a worker's name, a
-    /// coordinator's id, or the name in a certificate.
+    /// The changed object: an API key's public part, the digest of a plugin or a verifying key, a worker's name, the
+    /// id of a task, a webhook or a coordinator, or the name in a certificate.
     #[prost(string, optional, tag = "6")]
     pub subject: ::core::option::Option<::prost::alloc::string::String>,
     /// Details as text.

@@ -223,10 +223,11 @@ pub struct AuditEntry {
     /// The kind of act: `tenant_put`, `key_created`, `key_revoked`, `plugin_shared`,
     /// `plugin_retired`, `verifying_key_revoked`, `worker_trusted`, `member_added`,
     /// `member_removed`, `leader_moved`, `certificate_signed`, `blobs_collected`,
-    /// `archive_accepted`, `plugin_configured`, `restore_finished` or `certificate_revoked`.
+    /// `archive_accepted`, `plugin_configured`, `restore_finished`, `certificate_revoked`,
+    /// `task_erased`, `webhook_created`, `webhook_changed` or `webhook_deleted`.
     pub act: String,
     /// The changed object: an API key's public part, the digest of a plugin or a verifying key, a
-    /// worker's name, a coordinator's id, the name in a certificate, or an archive.
+    /// worker's name, the id of a task, a webhook or a coordinator, the name in a certificate, or an archive.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subject: Option<String>,
     /// Details as text.

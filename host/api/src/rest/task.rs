@@ -228,7 +228,7 @@ pub struct Task {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct TaskPage {
-    /// The tasks.
+    /// The tasks. If few match the filters, a page before the last may be short or empty.
     pub tasks: Vec<Task>,
     /// The value for `before` to get the next page; missing on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -176,19 +176,29 @@ pub(crate) enum Cluster {
     },
     /// Add a running coordinator without data, or change the address of a member
     ///
-    /// Waits up to two minutes for a coordinator that does not answer yet.
+    /// Waits up to two minutes for a coordinator that does not answer yet, and then until a majority of the voters
+    /// has all data.
     Add {
         /// Its id
         id: u64,
         /// Its internal address
         address: String,
+        /// Do not wait for data that only a lost disk has
+        #[arg(long)]
+        accept_loss: bool,
         #[command(flatten)]
         access: CoordinatorAccess,
     },
     /// Remove a coordinator, running or not
+    ///
+    /// A majority of the remaining voters must answer. The command waits until a majority has every blob, every input's
+    /// key and the whole history.
     Remove {
         /// Its id
         id: u64,
+        /// Do not wait, and give up the proofs, inputs and history that no remaining member has
+        #[arg(long)]
+        accept_loss: bool,
         #[command(flatten)]
         access: CoordinatorAccess,
     },

@@ -12,7 +12,7 @@ use anyhow::{anyhow, ensure};
 use aureole_ledger::Denylist;
 use aureole_node::tls::{Authority, Identity, Role, Transport};
 use aureole_node::{
-    ArchiveReport, ClusterReport, Collection, Config, MemberReport, Operator, Plan, expiry,
+    ArchiveReport, Change, ClusterReport, Collection, Config, MemberReport, Operator, Plan, expiry,
     init_cluster,
 };
 use serde_json::json;
@@ -77,7 +77,18 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
         Cluster::Authority(step) => return authority::run(context, step).await,
         Cluster::Gc { dry_run, access } => {
             let collection = operator(&access).await?.collect(dry_run).await?;
-            return print::result(context.output, &collection, collected);
+            print::result(context.output, &collection, collected)?;
+            let failed = collection
+                .members
+                .iter()
+                .filter(|member| member.failure.is_some());
+            let failed = Vec::from_iter(failed.map(|member| member.member.to_string()));
+            ensure!(
+                failed.is_empty(),
+                "the collection failed on member {}, which may keep erased data: repeat the command when that is mended",
+                failed.join(", ")
+            );
+            return Ok(());
         }
         Cluster::MoveBlobs { take_over, access } => {
             return move_blobs(context, &operator(&access).await?, take_over).await;
@@ -90,37 +101,37 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
         Cluster::Add {
             id,
             address,
+            accept_loss,
             access,
-        } => {
-            let standing = add(context, &operator(&access).await?, id, &address).await?;
-            denylist(&access).await;
-            standing
-        }
-        Cluster::Remove { id, access } => {
-            let standing = operator(&access).await?.remove(id).await?;
-            denylist(&access).await;
-            standing
-        }
+        } => change(context, &access, &Change::Add(id, address), accept_loss).await?,
+        Cluster::Remove {
+            id,
+            accept_loss,
+            access,
+        } => change(context, &access, &Change::Remove(id), accept_loss).await?,
         Cluster::TransferLeader { id, access } => operator(&access).await?.transfer(id).await?,
     };
     print::result(context.output, &standing, show)
 }
 
-/// Adds a member, and says why it waits whenever the reason changes.
-async fn add(
+/// Changes the members, and says what it waits for.
+async fn change(
     context: &Context,
-    operator: &Operator,
-    id: u64,
-    address: &str,
+    access: &CoordinatorAccess,
+    change: &Change,
+    accept_loss: bool,
 ) -> anyhow::Result<ClusterReport> {
-    let mut shown = String::new();
-    let retrying = |reason: String| {
-        if context.output == Output::Text && reason != shown {
-            print::remark(format_args!("trying again for up to two minutes: {reason}"));
-            shown = reason;
+    let progress = |reason: &str| {
+        if context.output == Output::Text {
+            print::remark(format_args!("waiting: {reason}"));
         }
     };
-    Ok(operator.add_with_progress(id, address, retrying).await?)
+    let standing = operator(access)
+        .await?
+        .change(change, accept_loss, progress)
+        .await?;
+    denylist(access).await;
+    Ok(standing)
 }
 
 /// Refuses an API without TLS that other machines could call.
@@ -380,6 +391,11 @@ fn show(standing: &ClusterReport) {
     let members = standing.members.iter();
     let notes = members.flat_map(|member| [half(member), blobs_note(member)]);
     notes.flatten().for_each(print::line);
+    if let Some(lacks) = &standing.accepted_loss {
+        print::line(format_args!(
+            "accepted the loss of all that no remaining member has: {lacks}"
+        ));
+    }
 }
 
 /// Explains a number of missing blobs that will not fall.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use anyhow::ensure;
-use aureole_node::{Config, FinishRequest, RevokedId, finish_restore, surviving_revocations};
+use aureole_node::{Config, FinishRequest, RevokedId, finish_restore, surviving_withdrawals};
 use clap::Args;
 
 use crate::context::Context;
@@ -13,14 +13,14 @@ use crate::print;
 /// The arguments.
 #[derive(Debug, Args)]
 pub(crate) struct FinishRestore {
-    /// Repeat the revocations of a coordinator from before the restore: its folder, or its file
-    /// revocations.txt
+    /// Repeat all that was revoked, erased, unshared, deleted or removed, as a coordinator from before
+    /// the restore knew it: its folder, or its file revocations.txt
     #[arg(long, value_name = "PATH")]
     from: Vec<PathBuf>,
     /// Revoke this again: aur_..., crt_..., join-token:ID, tenant:NAME or verifying-key:DIGEST
     #[arg(long, value_name = "ID,...", value_delimiter = ',')]
     revoke: Vec<String>,
-    /// Nothing was revoked or suspended after the backup
+    /// Nothing was revoked, erased or otherwise withdrawn after the backup
     #[arg(long, conflicts_with_all = ["from", "revoke"])]
     nothing_revoked: bool,
     /// Configuration file of the coordinator
@@ -44,7 +44,7 @@ pub(super) async fn run(context: &Context, given: FinishRestore) -> anyhow::Resu
         release: given.nothing_revoked || !given.from.is_empty() || !given.revoke.is_empty(),
     };
     for path in &given.from {
-        request.listed.extend(surviving_revocations(path)?);
+        request.listed.extend(surviving_withdrawals(path)?);
     }
     let report = finish_restore(&folder, &request).await?;
     print::result(context.output, &report, |report| {

@@ -181,7 +181,7 @@ impl Credentials {
             self.denylist.borrow().is_removed(*id).then(|| {
                 format!(
                     "the certificate {id} of {name} belongs to a coordinator that was removed from the group; to \
-                     bring it back, empty its folder, start it to join, and run `aureole cluster add`"
+                     bring it back, keep its folder, start it to join on a new one, and run `aureole cluster add`"
                 )
             })
         })

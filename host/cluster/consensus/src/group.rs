@@ -74,6 +74,8 @@ pub(crate) struct Group {
     pub(crate) halt: Halt,
     /// Held during a membership change or a transfer of leadership, so that only one runs.
     pub(crate) changing: Mutex<()>,
+    /// What this member stores beside its log.
+    pub(crate) inventory: std::sync::OnceLock<Arc<dyn crate::members::Inventory>>,
     /// Shared by writers to the log. A transfer of leadership locks it exclusively, because the log
     /// must not change meanwhile.
     pub(crate) writing: Arc<RwLock<()>>,

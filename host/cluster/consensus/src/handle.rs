@@ -109,6 +109,14 @@ impl Consensus {
         self.audit.record(act, actor).await
     }
 
+    /// Has the leader commit a withdrawal that is repeated after a restore. Works on any member.
+    ///
+    /// # Errors
+    /// Why the leader refused it, or did not confirm it.
+    pub async fn repeat(&self, command: Command) -> Result<(), String> {
+        self.audit.commit(command).await
+    }
+
     /// Returns the time for a command. Must not be called within [`Self::read`].
     pub fn now(&self) -> Millis {
         self.group.clock.now()

@@ -98,6 +98,14 @@ impl Group {
         Some(id)
     }
 
+    /// Says whether another member reports that its copy of the history is not whole.
+    pub(crate) async fn lacks_history(&self, id: u64) -> bool {
+        let patience = self.timeouts.candidacy_answer();
+        id != self.identity.member
+            && (self.ask_report(id, patience).await)
+                .is_some_and(|report| report.condition.lacks_history())
+    }
+
     /// Asks a member for its report, and keeps it.
     async fn ask_report(&self, id: u64, patience: Duration) -> Option<Report> {
         let peer = self.network.peer(id, &self.member(id)?);

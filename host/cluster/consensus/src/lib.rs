@@ -37,8 +37,12 @@ pub use config::{Clock, Config, Founding, Simulation, SystemClock};
 pub use events::Event;
 pub use group::{CoordinatorStopped, Leader, LeaderWatch, MayBeStale};
 pub use handle::{Consensus, DiskUse, LedgerReader, Members, MembersWatch};
+pub use limits::RECOUNT_PATIENCE;
 pub use log::LogError;
-pub use members::{ClusterStatus, MemberError, MemberStatus, MemberTls, MembersService, Requester};
+pub use members::{
+    ClusterStatus, Holdings, Inventory, MemberError, MemberStatus, MemberTls, MembersService,
+    Requester, UnsafeChange, judge_change,
+};
 pub use network::RaftService;
 pub use proposer::ProposeError;
 pub use runtime::apart;

@@ -76,6 +76,9 @@ pub(crate) const BACKOFF: Duration = Duration::from_millis(400);
 /// The timeout for asking a member for its identity.
 pub(crate) const HELLO_PATIENCE: Duration = Duration::from_secs(2);
 
+/// How long a member may count what it lacks before a change of the voters. A longer count goes on, for the next try.
+pub const RECOUNT_PATIENCE: Duration = Duration::from_secs(3);
+
 /// How often the leader asks the members for their levels while one runs an earlier build. New
 /// features become available up to this long after the last upgrade.
 pub(crate) const LEVEL_PAUSE: Duration = Duration::from_secs(2);

@@ -2,7 +2,7 @@
 //!
 //! The leader carries out every change; other members forward it once. A new member is a learner
 //! until it has caught up. Then it becomes a voter by joint consensus, so there are never two
-//! independent majorities.
+//! independent majorities. No voter comes or goes unless the rule in `safety` allows it.
 //!
 //! Joint consensus takes two log entries. If the leader is lost between them, or the majority is
 //! slow, only the first is written. Then every decision needs a majority of both the old and the
@@ -20,8 +20,10 @@
 mod certificates;
 mod change;
 mod forward;
+mod holdings;
 mod level;
 mod requester;
+mod safety;
 mod serve;
 mod status;
 #[cfg(test)]
@@ -37,8 +39,10 @@ use thiserror::Error;
 pub use self::certificates::MemberTls;
 pub(crate) use self::certificates::keep_certificates;
 pub(crate) use self::forward::{Origin, Verb};
+pub use self::holdings::Inventory;
 pub(crate) use self::level::keep_level;
 pub use self::requester::Requester;
+pub use self::safety::{Holdings, UnsafeChange, judge_change};
 pub use self::serve::MembersService;
 pub use self::status::{ClusterStatus, MemberStatus};
 pub(crate) use self::trail::AuditRecorder;
@@ -60,6 +64,15 @@ pub enum MemberError {
     /// The last voter cannot leave.
     #[error("member {id} is the only voter; add another before it is removed")]
     LastVoter {
+        /// The member's id.
+        id: u64,
+    },
+    /// The change could stop the cluster or lose data.
+    #[error(transparent)]
+    Unsafe(#[from] UnsafeChange),
+    /// An operator wants a leader that could not read the history.
+    #[error("member {id} cannot lead until its copy of the history is whole; try again")]
+    LacksHistory {
         /// The member's id.
         id: u64,
     },
@@ -96,7 +109,8 @@ pub enum MemberError {
     },
     /// The member to be added has a log of its own.
     #[error(
-        "member {id} at {address} already has data of a group: empty its folder before you add it"
+        "member {id} at {address} already has data of a group, which may be the only copy: keep that folder, \
+         and start the member on a new one before you add it"
     )]
     NotEmpty {
         /// The member's id.

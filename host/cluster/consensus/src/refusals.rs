@@ -308,7 +308,12 @@ fn part_of(data: &[u8]) -> v1::SnapshotPart {
 #[tokio::test]
 async fn a_member_without_an_address_adds_nobody() {
     let alone = SingleMember::at("").await;
-    let error = alone.started.group.add(2, "127.0.0.1:1").await.unwrap_err();
+    let error = alone
+        .started
+        .group
+        .add(2, "127.0.0.1:1", false)
+        .await
+        .unwrap_err();
     assert!(matches!(error, MemberError::NoAddress), "{error}");
 }
 
@@ -331,7 +336,7 @@ async fn a_group_has_a_largest_size_and_learners_do_not_lead() {
         .change_membership(ChangeMembers::AddNodes(nodes), false)
         .await
         .unwrap();
-    let error = group.add(99, "127.0.0.1:99").await.unwrap_err();
+    let error = group.add(99, "127.0.0.1:99", false).await.unwrap_err();
     assert!(
         matches!(
             error,

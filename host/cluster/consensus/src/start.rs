@@ -41,8 +41,8 @@ fn cure(error: &(dyn std::error::Error + 'static)) -> &'static str {
     match is_full {
         true => "its disk is full: free some space or enlarge the volume, and keep this folder",
         false => {
-            "if it is damaged and other members run: remove this member from the group, empty its \
-             folder and add it again"
+            "if it is damaged and other members run: remove this member from the group, keep this \
+             folder, and add the member again on a new one"
         }
     }
 }
@@ -178,6 +178,7 @@ fn joined(
             )),
             halt: Halt::new(),
             changing: Mutex::new(()),
+            inventory: std::sync::OnceLock::new(),
             writing: Arc::new(RwLock::new(())),
         });
         settle(&group, &config).await?;

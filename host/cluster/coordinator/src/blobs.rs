@@ -40,6 +40,7 @@ pub use collect::{
     collect_everywhere,
 };
 pub use direct::DirectService;
+pub(crate) use keeper::Counter;
 pub use keeper::{ArchivedBlobs, ArchivedPage, BlobMaintainer, BlobMaintainerConfig, Upkeep};
 pub use keys::{InputStatus, KeyRing, KeysError};
 pub use limits::COLLECTED_LISTED_MAX;

@@ -29,7 +29,7 @@ use tokio_util::sync::CancellationToken;
 
 pub use self::claims::ClaimError;
 use crate::Dial;
-use crate::blobs::{InputStatus, KeyRing, Links, Membership, Upkeep};
+use crate::blobs::{Counter, InputStatus, KeyRing, Links, Membership, Upkeep};
 use crate::config::Config;
 use crate::fallbacks::Fallbacks;
 use crate::hub::{Hub, WorkerStatus};
@@ -94,6 +94,7 @@ impl Coordinator {
         let verifier = Arc::new(SharedVerifier::new(verifier));
         let parts = Arc::new(Parts::new(&verifier));
         consensus.watch_health(parts.clone());
+        consensus.attach_inventory(parts.clone());
         let inner = Arc::new(Inner {
             folder: OnceLock::new(),
             hub: Hub::default(),
@@ -163,6 +164,14 @@ impl Coordinator {
     /// Why the leader did not confirm it. It may still have taken effect.
     pub async fn enact(&self, act: Act, actor: &str) -> Result<(), String> {
         self.inner.consensus.record(act, actor).await
+    }
+
+    /// Has the leader commit a withdrawal that is repeated after a restore. Works on any member.
+    ///
+    /// # Errors
+    /// Why the leader refused it, or did not confirm it.
+    pub async fn repeat(&self, command: Command) -> Result<(), String> {
+        self.inner.consensus.repeat(command).await
     }
 
     /// Remembers the trace of a task that is about to be submitted, if it has one. Its leases and
@@ -347,13 +356,19 @@ impl Coordinator {
     }
 
     /// Lets the members' service report what this member's disk lacks. Only the first call counts.
-    pub(crate) fn attach_upkeep(&self, upkeep: watch::Receiver<Upkeep>) {
-        self.inner.parts.attach_upkeep(upkeep);
+    pub(crate) fn attach_upkeep(&self, upkeep: watch::Receiver<Upkeep>, counter: Counter) {
+        self.inner.parts.attach_upkeep(upkeep, counter);
     }
 
     /// Returns how many members the group has, as far as this one knows.
     pub fn member_count(&self) -> usize {
         self.inner.consensus.members().now().addresses.len()
+    }
+
+    /// Returns the ids of the members that this one knows.
+    pub fn member_ids(&self) -> Vec<u64> {
+        let members = self.inner.consensus.members().now();
+        members.addresses.keys().copied().collect()
     }
 
     /// Waits until this member belongs to a group, because the group was founded or has added it.
@@ -415,7 +430,7 @@ impl Coordinator {
     /// recorded at its new address.
     ///
     /// # Errors
-    /// [`MemberError`]. After [`MemberError::Behind`] it is a learner: call again.
+    /// [`MemberError`]. After [`MemberError::Behind`] and [`MemberError::Unsafe`] it is a learner: call again.
     pub async fn add_member(&self, id: u64, address: &str) -> Result<ClusterStatus, MemberError> {
         self.inner.consensus.add_member(id, address).await
     }

@@ -30,7 +30,7 @@ pub use aureole_channels::{Dial, DialError, NoDialer};
 pub use aureole_consensus::{
     Clock, ClusterStatus, DiskUse, Event, Founding, LeaderWatch, LogError, MayBeStale, MemberError,
     MemberStatus, MembersService, ProposeError, RaftService, Requester, Simulation, StartError,
-    SystemClock,
+    SystemClock, UnsafeChange,
 };
 pub use aureole_leadership::{LeaderVerdict, SlowPart, Speeds, TimedPart, Trouble, Work};
 pub use config::Config;

@@ -1,14 +1,18 @@
-//! Tells consensus whether the storage and the verifier work, so that it can hand leadership to a better member.
+//! Tells consensus whether the storage and the verifier work, so that it can hand leadership to a better member,
+//! and what this member has, so that it can change the voters safely.
 
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use async_trait::async_trait;
+use aureole_api::internal::v1::Recount;
+use aureole_consensus::{Holdings, Inventory};
 use aureole_leadership::{HealthFault, LeaderParts, StorageReport};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use crate::blobs::Upkeep;
+use crate::blobs::{Counter, Upkeep};
 use crate::limits::VERIFIER_RETRY;
 use crate::verify::{SharedVerifier, VerifyError};
 
@@ -16,7 +20,9 @@ use crate::verify::{SharedVerifier, VerifyError};
 #[derive(Debug)]
 pub(crate) struct Parts {
     /// The counters of this member's disk upkeep. Set when the upkeep starts.
-    upkeep: OnceLock<watch::Receiver<Upkeep>>,
+    upkeep: OnceLock<(watch::Receiver<Upkeep>, Counter)>,
+    /// Set while this member's copy of the history is not whole: the tasks that it has fetched.
+    pub(crate) fetched_tasks: Mutex<Option<u64>>,
     /// Weak, because Raft's services may outlive the coordinator, and must not keep its verifier's processes.
     verifier: Weak<SharedVerifier>,
     /// Since when no verifier can be started.
@@ -27,18 +33,19 @@ impl Parts {
     pub(crate) fn new(verifier: &Arc<SharedVerifier>) -> Self {
         Self {
             upkeep: OnceLock::new(),
+            fetched_tasks: Mutex::default(),
             verifier: Arc::downgrade(verifier),
             verifier_down: Mutex::default(),
         }
     }
 
     /// Only the first call counts.
-    pub(crate) fn attach_upkeep(&self, upkeep: watch::Receiver<Upkeep>) {
-        let _ = self.upkeep.set(upkeep);
+    pub(crate) fn attach_upkeep(&self, upkeep: watch::Receiver<Upkeep>, counter: Counter) {
+        let _ = self.upkeep.set((upkeep, counter));
     }
 
     pub(crate) fn upkeep(&self) -> Option<Upkeep> {
-        self.upkeep.get().map(|upkeep| *upkeep.borrow())
+        self.upkeep.get().map(|(upkeep, _)| *upkeep.borrow())
     }
 
     /// Returns for how long no verifier could be started.
@@ -75,6 +82,20 @@ impl Parts {
                 *self.verifier_down.lock() = None;
                 return;
             }
+        }
+    }
+}
+
+#[async_trait]
+impl Inventory for Parts {
+    async fn holdings(&self, recount: Recount) -> Holdings {
+        let lacking = match self.upkeep.get() {
+            Some((_, counter)) => counter.lacking(recount).await,
+            None => Some(0),
+        };
+        Holdings {
+            lacking,
+            fetched_tasks: *self.fetched_tasks.lock(),
         }
     }
 }

@@ -109,9 +109,20 @@ impl Handle<ListApiKeys> for Desk {
 }
 
 impl Handle<ListActs> for Desk {
-    async fn handle(
+    async fn handle(&self, caller: &Caller, page: ListActs) -> Result<rest::AuditTrail, Problem> {
+        let only = (caller.role != Role::Admin).then_some(&caller.tenant);
+        self.audit_trail(only, page).await
+    }
+}
+
+impl Desk {
+    /// Returns a page of the audit log, of one tenant or of all.
+    ///
+    /// # Errors
+    /// The page needs the archive, which cannot be read.
+    pub async fn audit_trail(
         &self,
-        caller: &Caller,
+        only: Option<&TenantId>,
         ListActs { before, limit }: ListActs,
     ) -> Result<rest::AuditTrail, Problem> {
         // Fetch one extra entry to learn whether there is a next page.
@@ -119,14 +130,15 @@ impl Handle<ListActs> for Desk {
         let (mut acts, oldest) = self.coordinator.read(|state| {
             let oldest = state.audit().last().map(|entry| entry.number);
             let seen = |entry: &&AuditEntry| {
-                caller.sees(&entry.tenant) && before.is_none_or(|before| entry.number < before)
+                only.is_none_or(|tenant| *tenant == entry.tenant)
+                    && before.is_none_or(|before| entry.number < before)
             };
             let acts = state.audit().filter(seen).take(wanted).map(act_view);
             (acts.collect::<Vec<rest::AuditEntry>>(), oldest)
         });
         if acts.len() < wanted {
             let older = aureole_store::ActFilter {
-                tenant: (caller.role != Role::Admin).then(|| caller.tenant.to_string()),
+                tenant: only.map(TenantId::to_string),
                 before: oldest.into_iter().chain(before).min(),
                 limit: u32::try_from(wanted - acts.len()).unwrap_or(limit),
             };

@@ -4,34 +4,37 @@
 //! forget it, so it stays in the ledger while the archive is down. Administrative acts are archived
 //! too, and never expire. Tasks older than the retention policy allows are removed. Only the leader
 //! moves tasks, and only to the archive that the ledger knows. Without PostgreSQL, each member keeps
-//! its own copy of the archive up to date, and expires the tasks in it. The keys of inputs are
+//! its own copy of the archive up to date, and compares it with the others. The keys of inputs are
 //! removed elsewhere, by each member's upkeep.
 
+mod audit;
+mod batches;
 mod copies;
 mod erasures;
 mod import;
 mod release;
+mod service;
 mod sweep;
 
-use std::error::Error;
+use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_coordinator::Coordinator;
-use aureole_ledger::commands::{ArchiveActs, ForgetTasks, MarkArchive};
-use aureole_ledger::limits::AUDIT_BATCH;
-use aureole_ledger::{ArchiveMark, AuditEntry, Millis, Outcome, State, TaskEntry, TaskKind};
-use aureole_store::{Archive as _, ArchivedAct, ArchivedTask};
+use aureole_coordinator::blobs::Peers;
+use aureole_ledger::{Millis, State};
+use aureole_store::Archive as _;
 use aureole_telemetry::causes;
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 use tokio_util::sync::CancellationToken;
 
+use self::batches::{BatchOutcome, Refused, Round, move_acts, move_batch};
 pub use self::copies::Copies;
+use self::copies::CopyError;
 use self::erasures::move_erased;
 use self::import::import;
 use self::release::Releaser;
+pub use self::service::HistoryService;
 use self::sweep::Sweeper;
 use crate::Desk;
-use crate::admin::act_view;
 use crate::history::{UnusableArchive, recognise};
 use crate::level::SERVING_LEVEL;
 
@@ -46,30 +49,11 @@ const PAUSE_MAX: Duration = Duration::from_secs(10);
 /// How long a finished task stays in the ledger: reads are cheapest there.
 const KEEP_MS: Millis = 60 * 60 * 1000;
 
-/// Tasks moved in one round of the loop; the ledger's limit for one command.
-const BATCH_MAX: usize = 128;
-
-/// A leader numbers its batches from the index of its own entry in the Raft log, shifted by this many
-/// bits. So its numbers are above those that any earlier leader used, even for batches that it never
-/// committed. A leader could fail for months without using them up.
-const BATCH_BITS: u32 = 20;
-
 /// How long the oldest finished task is overdue. A task should be in the archive [`KEEP_MS`] plus
 /// one round after its end.
 #[must_use]
 pub fn lag_ms(now: Millis, oldest_end: Option<Millis>) -> Millis {
     oldest_end.map_or(0, |ended| now.saturating_sub(ended).saturating_sub(KEEP_MS))
-}
-
-/// The result of moving a batch.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum BatchOutcome {
-    /// There may be more.
-    More,
-    /// There is nothing more to do now.
-    Nothing,
-    /// The archive did not accept the batch.
-    Failed,
 }
 
 /// Moves finished tasks, one batch after the other, and remembers whether that works.
@@ -84,21 +68,20 @@ struct Archiver {
     logged: Option<String>,
     /// Likewise for this member's file being behind.
     logged_copy: Option<String>,
-}
-
-/// What the leader's writes of one round share.
-struct Round<'a> {
-    desk: &'a Desk,
-    /// Present if the archive is a file.
-    copies: Option<&'a Copies>,
-    /// The term and the index of the leader's last entry before the round.
-    term: u64,
-    index: u64,
+    /// Likewise for erased or expired tasks that stay in the file.
+    logged_tidy: Option<String>,
+    refused: Arc<Refused>,
 }
 
 /// Runs until `stop` is cancelled.
-pub async fn run(desk: Desk, copies: Option<Copies>, stop: CancellationToken) {
-    let sweeper = Sweeper::new(desk.history.clone());
+pub async fn run(
+    desk: Desk,
+    copies: Option<Copies>,
+    peers: Arc<dyn Peers>,
+    stop: CancellationToken,
+) {
+    let sweeper = Sweeper::new(desk.history.clone(), peers);
+    let own_copy = copies.clone().filter(|_| !desk.history.is_shared());
     let mut archiver = Archiver {
         releaser: Releaser::new(sweeper.interval()),
         sweeper,
@@ -107,6 +90,8 @@ pub async fn run(desk: Desk, copies: Option<Copies>, stop: CancellationToken) {
         failing: None,
         logged: None,
         logged_copy: None,
+        logged_tidy: None,
+        refused: Arc::default(),
     };
     let wanted = || async {
         match &copies {
@@ -120,7 +105,13 @@ pub async fn run(desk: Desk, copies: Option<Copies>, stop: CancellationToken) {
             archiver.round(is_wanted.is_ok()).await;
         }
     };
-    stop.run_until_cancelled(rounds).await;
+    let watching = async {
+        if let Some(copies) = &own_copy {
+            tokio::join!(copies.report(), copies.keep_audited());
+        }
+    };
+    stop.run_until_cancelled(async { tokio::join!(rounds, watching) })
+        .await;
 }
 
 // === impl Archiver ===
@@ -136,20 +127,38 @@ impl Archiver {
 
     /// Runs one round. It `is_wanted` if a reader or the leader waits for this member's file.
     async fn round(&mut self, is_wanted: bool) {
-        let desk = self.desk.clone();
-        let (coordinator, archive) = (&desk.coordinator, desk.history.archive());
         self.catch_up(is_wanted).await;
+        self.lead().await;
+        self.tidy().await;
+    }
+
+    /// Removes expired tasks and erased bytes from this member's file.
+    async fn tidy(&mut self) {
+        let Some(copies) = self
+            .copies
+            .as_ref()
+            .filter(|_| !self.desk.history.is_shared())
+        else {
+            return;
+        };
+        let why = copies.tidy(false).await.err().map(|why| causes(&why));
+        if why.is_some() && why != self.logged_tidy {
+            tracing::warn!(
+                why,
+                "archive.sqlite or its write-ahead log may keep erased or expired tasks for now"
+            );
+        }
+        self.logged_tidy = why;
+    }
+
+    /// Does the leader's part of a round.
+    async fn lead(&mut self) {
+        let (desk, refused) = (self.desk.clone(), Arc::clone(&self.refused));
+        let (coordinator, archive) = (&desk.coordinator, desk.history.archive());
         // A new leader's state may lag behind the log, and a wrong archive could then pass for the
         // cluster's.
         if !coordinator.is_leading() || coordinator.linearizable().await.is_err() {
             self.failing = None;
-            // Afterwards this member's clock follows the leader's.
-            if !desk.history.is_shared()
-                && self.sweeper.is_due()
-                && coordinator.caught_up().await.is_ok()
-            {
-                self.sweeper.sweep(archive, coordinator.now()).await;
-            }
             return;
         }
         let Some((term, index)) = coordinator.own_entry() else {
@@ -164,10 +173,14 @@ impl Archiver {
             copies: copies.as_ref(),
             term,
             index,
+            refused: &refused,
         };
+        refused.release();
         if !self.recognises(&round).await {
             return self.start_backoff();
         }
+        // Before the batches, which fail on a full disk.
+        self.sweeper.sweep(&round).await;
         loop {
             // Before each batch, so that a flood of tasks does not hold the acts up.
             if !move_acts(&round).await {
@@ -186,7 +199,6 @@ impl Archiver {
             }
         }
         if coordinator.is_leading() {
-            self.sweeper.sweep(archive, coordinator.now()).await;
             self.releaser.step(coordinator, archive).await;
         }
     }
@@ -201,6 +213,19 @@ impl Archiver {
         else {
             return;
         };
+        if !history.is_shared()
+            && let Err(why) = copies.replace_damaged().await
+        {
+            let why = Some(causes(&why));
+            if self.logged_copy != why {
+                tracing::error!(
+                    why,
+                    "this coordinator's copy of the history is damaged, and stays for now"
+                );
+            }
+            self.logged_copy = why;
+            return tokio::time::sleep(PAUSE_MIN).await;
+        }
         let is_behind = match (coordinator.read(State::archive), copies.file.mark().await) {
             // Beside PostgreSQL, a file counts only until its history has moved there.
             (Some(known), Ok(own)) => {
@@ -211,13 +236,15 @@ impl Archiver {
         if !is_behind && (!is_wanted || coordinator.is_leading()) {
             return;
         }
-        let why = copies.catch_up().await.err().map(|why| causes(&why));
+        let failure = copies.catch_up().await.err();
+        let why = failure.as_ref().map(|why| causes(why));
         if let Some(why) = &why {
             if self.logged_copy.as_ref() != Some(why) {
                 tracing::warn!(why, "this coordinator's copy of the history is behind");
             }
             // Waiting readers would start the next attempt at once.
-            tokio::time::sleep(PAUSE_MIN).await;
+            let is_full = matches!(failure, Some(CopyError::NoRoom));
+            tokio::time::sleep(if is_full { ROUND } else { PAUSE_MIN }).await;
         }
         self.logged_copy = why;
     }
@@ -291,218 +318,4 @@ impl Archiver {
                 .build()
         });
     }
-}
-
-// === impl Round ===
-
-impl Round<'_> {
-    /// Stores a batch in the archive and raises the mark.
-    async fn store(&self, acts: &[ArchivedAct], tasks: &[ArchivedTask]) -> BatchOutcome {
-        let (coordinator, history) = (&self.desk.coordinator, &self.desk.history);
-        let archive = history.archive();
-        let stored = async {
-            if let Some(copies) = self.copies.filter(|_| history.has_copies(coordinator)) {
-                let mut mark = copies.file.mark().await?;
-                mark.through = self.index << BATCH_BITS;
-                copies.file.take_mark(mark).await?;
-            }
-            match tasks.is_empty() {
-                true => archive.put_acts(acts).await,
-                false => archive.put_tasks(tasks).await,
-            }
-        };
-        if let Err(error) = stored.await {
-            let error: &dyn Error = &error;
-            let (acts, tasks) = (acts.len(), tasks.len());
-            tracing::error!(error, acts, tasks, "cannot write to the archive");
-            history.set_writes_fail(true);
-            return BatchOutcome::Failed;
-        }
-        self.raise_mark().await
-    }
-
-    /// Raises the archive's mark after a write, and records it in the ledger before the ledger
-    /// forgets the written data. From then on, an older copy of the database is detected.
-    async fn raise_mark(&self) -> BatchOutcome {
-        let history = &self.desk.history;
-        let Some(known) = self.desk.coordinator.read(State::archive) else {
-            return BatchOutcome::Nothing;
-        };
-        match history.archive().raise_mark(known).await {
-            Ok(Some(mark)) => self.record_mark(mark).await,
-            Ok(None) => {
-                tracing::error!("the archive was replaced by another database or by an older copy");
-                BatchOutcome::Failed
-            }
-            Err(error) => {
-                let error: &dyn Error = &error;
-                tracing::error!(error, "cannot raise the archive's mark");
-                history.set_writes_fail(true);
-                BatchOutcome::Failed
-            }
-        }
-    }
-
-    /// Records the archive's mark in the ledger, once a majority of the files has reached it.
-    async fn record_mark(&self, mark: ArchiveMark) -> BatchOutcome {
-        let coordinator = &self.desk.coordinator;
-        if let Some(copies) = self.copies
-            && !copies.spread(mark).await
-        {
-            tracing::warn!("too few coordinators copied the history: it stays in the ledger");
-            self.desk.history.set_writes_fail(true);
-            return BatchOutcome::Failed;
-        }
-        let noted = coordinator.propose(MarkArchive { mark }).await;
-        // After another leader's term, the copies' marks may be higher without this batch.
-        let is_same_term = coordinator
-            .own_entry()
-            .is_some_and(|(term, _)| term == self.term);
-        match noted {
-            Ok(Outcome::ArchiveMarked { noted: true }) if is_same_term => BatchOutcome::More,
-            // The leader changed, or an operator accepted another archive. The next round checks
-            // again.
-            Ok(_) => BatchOutcome::Nothing,
-            Err(error) => {
-                let error: &dyn Error = &error;
-                tracing::warn!(error, "cannot record the archive's mark in the ledger");
-                BatchOutcome::Nothing
-            }
-        }
-    }
-}
-
-/// Moves a batch of finished tasks to the archive.
-async fn move_batch(round: &Round<'_>) -> BatchOutcome {
-    let desk = round.desk;
-    let now = desk.coordinator.now();
-    let keep = desk.history.ledger_tasks();
-    let batch: Vec<TaskEntry> = desk.coordinator.read(|state| {
-        let finished = state.finished_count();
-        (0_u64..)
-            .zip(state.finished_tasks())
-            .take_while(|(index, task)| {
-                let age = now.saturating_sub(task.finished_at.unwrap_or(now));
-                age >= KEEP_MS || finished - index > keep
-            })
-            .take(BATCH_MAX)
-            .map(|(_, task)| state.entry_of(task))
-            .collect()
-    });
-    if batch.is_empty() {
-        return BatchOutcome::Nothing;
-    }
-    // A task that cannot be rendered cannot be archived. It stays in the ledger without blocking
-    // the others.
-    let (is_full, mut moved, mut rows) = (batch.len() == BATCH_MAX, Vec::new(), Vec::new());
-    for entry in batch {
-        if let Some(row) = row(desk, &entry).await {
-            rows.push(row);
-            moved.push(entry);
-        }
-    }
-    if rows.is_empty() {
-        return BatchOutcome::Failed;
-    }
-    match round.store(&[], &rows).await {
-        BatchOutcome::More => {}
-        stopped @ (BatchOutcome::Nothing | BatchOutcome::Failed) => return stopped,
-    }
-    // If this command is not committed, the next round or the next leader repeats it.
-    match forget(&desk.coordinator, &moved).await && is_full {
-        true => BatchOutcome::More,
-        false => BatchOutcome::Nothing,
-    }
-}
-
-/// Copies new administrative acts to the archive and records that in the ledger. Returns whether
-/// the archive accepted them.
-async fn move_acts(round: &Round<'_>) -> bool {
-    let desk = round.desk;
-    loop {
-        let batch: Vec<AuditEntry> = desk.coordinator.read(|state| {
-            let waiting = state.unarchived_acts();
-            waiting.take(AUDIT_BATCH).cloned().collect()
-        });
-        let Some(through) = batch.last().map(|entry| entry.number) else {
-            return true;
-        };
-        let acts: Vec<ArchivedAct> = batch.iter().filter_map(act_row).collect();
-        match round.store(&acts, &[]).await {
-            BatchOutcome::More => {}
-            BatchOutcome::Nothing => return true,
-            BatchOutcome::Failed => return false,
-        }
-        let noted = desk.coordinator.propose(ArchiveActs { through });
-        if let Err(error) = noted.await {
-            let error: &dyn Error = &error;
-            tracing::warn!(
-                error,
-                "cannot mark administrative acts as archived: they stay in the ledger for now"
-            );
-            return true;
-        }
-    }
-}
-
-fn act_row(entry: &AuditEntry) -> Option<ArchivedAct> {
-    Some(ArchivedAct {
-        number: entry.number,
-        tenant: entry.tenant.to_string(),
-        document: serde_json::to_value(act_view(entry)).ok()?,
-    })
-}
-
-async fn forget(coordinator: &Coordinator, batch: &[TaskEntry]) -> bool {
-    let tasks = batch.iter().map(|entry| entry.record.id).collect();
-    let now = coordinator.now();
-    let forgotten = coordinator.propose(ForgetTasks { tasks, now }).await;
-    if let Err(error) = &forgotten {
-        let error: &dyn Error = error;
-        tracing::warn!(
-            error,
-            "cannot remove finished tasks from the ledger: they stay for now"
-        );
-    }
-    forgotten.is_ok()
-}
-
-async fn row(desk: &Desk, entry: &TaskEntry) -> Option<ArchivedTask> {
-    let record = &entry.record;
-    let view = match desk.task_view(entry).await {
-        Ok(view) => view,
-        Err(problem) => {
-            tracing::error!(task = %record.id, %problem, "a task cannot be archived");
-            return None;
-        }
-    };
-    let component = match record.kind {
-        TaskKind::InspectPlugin { plugin } => Some(plugin),
-        TaskKind::PrepareCircuit { circuit } | TaskKind::Prove { circuit, .. } => desk
-            .coordinator
-            .read(|state| state.circuit(&circuit).map(|circuit| circuit.plugin)),
-    };
-    let mut document = serde_json::to_value(&view).ok()?;
-    if let Some(submitter) = entry.submitter {
-        document[crate::erase::SUBMITTER] = hex::encode(submitter).into();
-    }
-    Some(ArchivedTask {
-        id: record.id,
-        tenant: record.tenant.to_string(),
-        kind: match record.kind {
-            TaskKind::InspectPlugin { .. } => "inspect",
-            TaskKind::PrepareCircuit { .. } => "prepare",
-            TaskKind::Prove { .. } => "prove",
-        }
-        .to_owned(),
-        plugin: component
-            .map(|component| component.to_string())
-            .unwrap_or_default(),
-        circuit: view.circuit.clone(),
-        state: view.state.name().to_owned(),
-        code: record.problem().map(|problem| problem.code.clone()),
-        submitted_at_ms: record.submitted_at,
-        finished_at_ms: record.finished_at.unwrap_or(record.submitted_at),
-        document,
-    })
 }

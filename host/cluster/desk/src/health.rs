@@ -232,7 +232,10 @@ pub async fn of_follower(history: &History, coordinator: &Coordinator) -> Option
     let why = match tokio::time::timeout(ARCHIVE_TIMEOUT, asked).await {
         Ok(Ok(())) => return None,
         Ok(Err(UnusableArchive::Archive(ArchiveError::ReadOnly))) => "is read-only for",
-        Err(_) if !history.is_shared() => "is not copied yet, or archive.url is missing, on",
+        Ok(Err(UnusableArchive::Archive(ArchiveError::Damaged))) => "is damaged on",
+        Err(_) if !history.is_shared() => {
+            "is not copied or mended yet, or archive.url is missing, on"
+        }
         Ok(Err(UnusableArchive::Archive(_) | UnusableArchive::Claim(_))) | Err(_) => {
             "does not answer"
         }
@@ -300,6 +303,9 @@ async fn archive(desk: &Desk) -> Vec<Check> {
         Ok(Err(UnusableArchive::Archive(ArchiveError::ReadOnly))) => {
             (check(ARCHIVE, false, READ_ONLY.to_owned()), None)
         }
+        Ok(Err(UnusableArchive::Archive(ArchiveError::Damaged))) => {
+            (check(ARCHIVE, false, DAMAGED.to_owned()), None)
+        }
         Ok(Ok(_)) if desk.history.writes_fail() => {
             (check(ARCHIVE, false, WRITES_FAIL.to_owned()), None)
         }
@@ -325,6 +331,10 @@ async fn archive(desk: &Desk) -> Vec<Check> {
 
 /// The archive answers, but is not the cluster's.
 const UNUSED: &str = "is not the cluster's archive: finished tasks wait in the ledger";
+
+/// SQLite has found the file malformed.
+const DAMAGED: &str =
+    "is damaged: it is fetched again if another coordinator has it; otherwise restore a backup";
 
 /// The address leads to a standby.
 const READ_ONLY: &str = "is read-only: finished tasks wait in the ledger";

@@ -102,11 +102,11 @@ impl History {
         id: TaskId,
     ) -> Result<Option<ArchivedTask>, UnusableArchive> {
         let archive = self.archive();
-        if let Some(found) = archive.task(id).await? {
-            return Ok(Some(found));
-        }
-        if wait_for_copy(coordinator, archive).await? {
-            return Ok(archive.task(id).await?);
+        // A copy that is behind may still have a task that was erased.
+        let is_whole = wait_for_copy(coordinator, archive).await?;
+        let found = archive.task(id).await?;
+        if is_whole || found.is_some() {
+            return Ok(found);
         }
         // Check after the read, to detect a database that was swapped meanwhile. This costs one
         // more row for each missing task. Caching the check would trust a swapped database for

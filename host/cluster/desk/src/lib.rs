@@ -121,6 +121,7 @@ pub struct Parts {
     setups: downloads::Setups,
     statements: statements::Statements,
     intake: Arc<intake::Intake>,
+    lists: Arc<queue::Queues>,
     /// Sends webhook events. Unset if webhooks are off.
     dispatcher: OnceLock<Dispatcher>,
     /// Has the certificates of the leader's peers, for its health. Unset without TLS.
@@ -214,6 +215,7 @@ impl Desk {
             setups: downloads::Setups::default(),
             statements: statements::Statements::default(),
             intake: Arc::default(),
+            lists: queue::Queues::new("lists", aureole_store::LISTS_AT_ONCE),
             dispatcher: OnceLock::new(),
             credentials: OnceLock::new(),
             restored_at: OnceLock::new(),

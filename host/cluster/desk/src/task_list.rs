@@ -1,13 +1,37 @@
 //! Lists tasks: one page from the ledger and the archive together.
+//!
+//! A list goes in steps. Each takes one turn in its tenant's queue, and visits a bounded number of tasks. So a filter
+//! that few tasks match delays only its own tenant. If the steps or the time run out, the page ends early.
+
+use std::sync::Arc;
+use std::time::Duration;
 
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::{
     Digest, Label, Millis, Role, TaskEntry, TaskId, TaskKind, TaskPhase, TaskRecord,
 };
-use aureole_store::{Cursor, Order, Page};
+use aureole_store::{Cursor, LIST_VISITS_MAX, Order, Page};
 use aureole_verbs::{Caller, ListLabelled, ListTasks, Sort};
+use tokio::time::{Instant, timeout_at};
 
 use super::{Desk, Handle, erase::erase, storage, tasks::unarchived};
+
+/// The most steps of one request: 100,000 tasks.
+const STEPS_MAX: u32 = 20;
+
+/// How long a request may wait for its steps. The last step may take 4 s more, and the relay gives up after 7 s.
+const LIST_TIME: Duration = Duration::from_secs(2);
+
+/// The estimated time of a step, until a tenant's queue has measured some.
+const STEP_TIME: Duration = Duration::from_millis(10);
+
+/// What a caller lists.
+struct Listing {
+    caller: Caller,
+    filter: ListTasks,
+    label: Option<Label>,
+    plugin: Option<Digest>,
+}
 
 // === impl Desk ===
 
@@ -40,10 +64,82 @@ impl Desk {
             Some(reference) => Some(self.plugin_record(caller, reference)?.component),
             None => None,
         };
-        let limit = filter.limit as usize;
+        let (limit, deadline) = (filter.limit, Instant::now() + LIST_TIME);
+        let listing = Arc::new(Listing {
+            caller: caller.clone(),
+            filter,
+            label,
+            plugin,
+        });
+        let (mut tasks, mut next) = (Vec::new(), before);
+        for step in 0..STEPS_MAX {
+            let (desk, listing) = (self.clone(), Arc::clone(&listing));
+            let wanted = limit - u32::try_from(tasks.len()).unwrap_or(limit);
+            let work = async move { desk.list_step(&listing, next, wanted).await };
+            let (found, after) = match self.in_turn(caller, deadline, work).await {
+                Ok(done) => done?,
+                Err(busy) if step == 0 => return Err(busy),
+                Err(_) => break,
+            };
+            tasks.extend(found);
+            next = after;
+            if next.is_none() || tasks.len() >= limit as usize || Instant::now() >= deadline {
+                break;
+            }
+        }
+        let next = next.map(|cursor| cursor.to_string());
+        Ok(rest::TaskPage { tasks, next })
+    }
+
+    /// Runs a step of a list in its tenant's turn.
+    async fn in_turn<T: Send + 'static>(
+        &self,
+        caller: &Caller,
+        deadline: Instant,
+        work: impl Future<Output = T> + Send + 'static,
+    ) -> Result<T, Problem> {
+        let (begin, begun) = tokio::sync::oneshot::channel::<()>();
+        let work = async move {
+            drop(begin);
+            work.await
+        };
+        let mut done = std::pin::pin!(self.lists.run(&caller.tenant, 0, STEP_TIME, work));
+        // Only the wait for the turn is limited. A step that hangs has its own error, which says more.
+        tokio::select! {
+            done = &mut done => done,
+            begun = timeout_at(deadline, begun) => match begun {
+                Ok(_) => done.await,
+                Err(_) => {
+                    let detail = format!(
+                        "the list did not get its turn within {} s; send fewer lists at once, and try again",
+                        LIST_TIME.as_secs()
+                    );
+                    Err(Problem::new(codes::node::BUSY, detail))
+                }
+            },
+        }
+    }
+
+    /// Returns up to `wanted` tasks after a cursor, and where the list goes on.
+    async fn list_step(
+        &self,
+        Listing {
+            caller,
+            filter,
+            label,
+            plugin,
+        }: &Listing,
+        before: Option<Cursor>,
+        wanted: u32,
+    ) -> Result<(Vec<rest::Task>, Option<Cursor>), Problem> {
+        let filter = ListTasks {
+            limit: wanted,
+            ..filter.clone()
+        };
+        let limit = wanted as usize;
         // Read the ledger first: a task that is archived meanwhile then appears in at least one of
         // the two.
-        let live = self.live_tasks(
+        let (live, live_bound) = self.live_tasks(
             caller,
             &filter,
             label.as_ref(),
@@ -109,26 +205,38 @@ impl Desk {
         if filter.sort != Sort::Oldest {
             tasks.reverse();
         }
-        let more = page.next.is_some() || tasks.len() >= limit;
-        tasks.truncate(limit);
-        let next = tasks.last().filter(|_| more).and_then(|task| {
-            let id = task.id.parse().ok()?;
-            Some(
-                Cursor {
-                    at_ms: at(task).millis(),
-                    id,
-                }
-                .to_string(),
-            )
-        });
+        let place = |task: &rest::Task| {
+            Some(Cursor {
+                at_ms: at(task).millis(),
+                id: task.id.parse().ok()?,
+            })
+        };
+        let key = |cursor: &Cursor| (cursor.at_ms, cursor.id);
+        // Beyond the nearer of these, one of the two sources has not been read.
+        let bounds = page.next.into_iter().chain(live_bound);
+        let mut next = match filter.sort {
+            Sort::Oldest => bounds.min_by_key(key),
+            Sort::Newest | Sort::Ended => bounds.max_by_key(key),
+        };
+        let is_beyond = |task: &rest::Task| {
+            place(task)
+                .zip(next)
+                .is_some_and(|(place, bound)| comes_after(key(&place), &bound, filter.sort))
+        };
+        tasks.retain(|task| !is_beyond(task));
+        if tasks.len() >= limit {
+            tasks.truncate(limit);
+            next = tasks.last().and_then(place);
+        }
         // An erased task has no labels. It also leaves the ledger before the tasks that ended earlier,
         // so only some pages in the order of ends could have it.
         if label.is_some() || filter.sort == Sort::Ended {
             tasks.retain(|task| task.erased_at.is_none());
         }
-        Ok(rest::TaskPage { tasks, next })
+        Ok((tasks, next))
     }
 
+    /// Returns the ledger's part of a step, and the last task that it visited if it could not go on.
     fn live_tasks(
         &self,
         caller: &Caller,
@@ -136,7 +244,7 @@ impl Desk {
         label: Option<&Label>,
         plugin: Option<&Digest>,
         before: Option<&Cursor>,
-    ) -> Vec<TaskEntry> {
+    ) -> (Vec<TaskEntry>, Option<Cursor>) {
         let ListTasks { state, sort, .. } = *filter;
         let phase = state.map(|state| match state {
             rest::TaskState::Queued => TaskPhase::Queued,
@@ -170,12 +278,23 @@ impl Desk {
                     && phase.is_none_or(|phase| phase == task.phase())
                     && filter.since.is_none_or(|since| task.submitted_at >= since)
                     && filter.until.is_none_or(|until| task.submitted_at < until)
-                    && before.is_none_or(|before| is_past(task, before, sort))
+                    && before.is_none_or(|before| comes_after(sort_key(task, sort), before, sort))
             };
             let limit = filter.limit as usize;
             let page = |tasks: &mut dyn Iterator<Item = &TaskRecord>| {
-                let wanted = tasks.filter(|task| is_wanted(task)).take(limit);
-                Vec::from_iter(wanted.map(|task| ledger.entry_of(task)))
+                let mut found = Vec::new();
+                for (visits, task) in (1..).zip(tasks) {
+                    found.extend(is_wanted(task).then(|| ledger.entry_of(task)));
+                    if found.len() >= limit {
+                        break;
+                    }
+                    // The finished tasks of all tenants are few, and no cursor may name another tenant's.
+                    if visits == LIST_VISITS_MAX && sort != Sort::Ended {
+                        let (at_ms, id) = sort_key(task, sort);
+                        return (found, Some(Cursor { at_ms, id }));
+                    }
+                }
+                (found, None)
             };
             if sort == Sort::Ended {
                 return page(&mut ledger.finished_tasks().rev());
@@ -216,8 +335,8 @@ fn sort_key(task: &TaskRecord, sort: Sort) -> (Millis, TaskId) {
 }
 
 /// Whether a task comes after a cursor in a list of this order.
-fn is_past(task: &TaskRecord, cursor: &Cursor, sort: Sort) -> bool {
-    let (task, cursor) = (sort_key(task, sort), (cursor.at_ms, cursor.id));
+fn comes_after(task: (Millis, TaskId), cursor: &Cursor, sort: Sort) -> bool {
+    let cursor = (cursor.at_ms, cursor.id);
     match sort {
         Sort::Newest | Sort::Ended => task < cursor,
         Sort::Oldest => task > cursor,

@@ -22,6 +22,8 @@ pub enum HealthFault {
     Storage(StorageFault),
     /// Its storage passes the test, but has just had no room for a write.
     WriteRefused,
+    /// Its copy of the history is behind, differs from the others or is damaged.
+    History,
 }
 
 /// The part of a member's storage that fails. Its text names no path or address: clients see it.
@@ -100,6 +102,7 @@ impl fmt::Display for HealthFault {
             Self::Blocked => f.write_str("the threads that serve requests are blocked"),
             Self::Verifier => f.write_str("the coordinator cannot start its verifier"),
             Self::Storage(fault) => fault.fmt(f),
+            Self::History => f.write_str("the coordinator's copy of the history is not whole"),
             Self::WriteRefused => f.write_str("the coordinator's disk had no room for a write"),
         }
     }

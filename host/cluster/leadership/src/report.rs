@@ -91,6 +91,14 @@ pub(super) struct Trial<Reason = HandOverReason> {
     pub(super) count: u32,
 }
 
+impl Condition {
+    /// Says whether the member could answer no read of the history.
+    #[must_use]
+    pub fn lacks_history(&self) -> bool {
+        self.fault == Some(HealthFault::History)
+    }
+}
+
 impl TimedPart {
     /// The time from which this part counts as slow.
     #[must_use]
@@ -183,8 +191,15 @@ mod tests {
         use HealthFault::{Blocked, DiskHangs, Storage, Verifier, WriteRefused};
         use StorageFault::{Depot, DiskFull, ObjectStore, Vault};
         has_bytes(&[DiskFull, Depot, Vault, ObjectStore], &[0, 1, 2, 3]);
-        let faults = [DiskHangs, Blocked, Verifier, Storage(Vault), WriteRefused];
-        has_bytes(&faults, &[0, 1, 2, 3, 2, 4]);
+        let faults = [
+            DiskHangs,
+            Blocked,
+            Verifier,
+            Storage(Vault),
+            WriteRefused,
+            HealthFault::History,
+        ];
+        has_bytes(&faults, &[0, 1, 2, 3, 2, 4, 5]);
         let condition = Condition {
             fault: Some(Verifier),
             is_nearly_full: true,

@@ -54,10 +54,10 @@ pub use init::{InitError, NewCluster, Plan, init_cluster};
 pub use log_key::LogKeyError;
 pub use node::{Node, StartError};
 pub use operator::{
-    ArchiveReport, CertificateReport, CertificatesReport, ClusterReport, Collection,
+    ArchiveReport, CertificateReport, CertificatesReport, Change, ClusterReport, Collection,
     MemberCollection, MemberReport, MoveReport, Operator, OperatorError, RevokeTarget,
 };
 pub use restore::{
-    FinishError, FinishRequest, HeldCredential, RestoreReport, RevokedId, finish_restore,
-    surviving_revocations,
+    FinishError, FinishRequest, HeldCredential, RestoreReport, RevokedId, Withdrawal,
+    finish_restore, surviving_withdrawals,
 };

@@ -1,6 +1,8 @@
 //! Opens the history of finished tasks as the configuration describes it.
 
-use aureole_store::{Cache, SqliteArchive, open_archive};
+use std::sync::Arc;
+
+use aureole_store::{ArchivePlace, Cache, SharedArchive, SqliteArchive, open_archive};
 
 use crate::config::Config;
 use crate::history::History;
@@ -12,7 +14,13 @@ pub(crate) async fn open_history(
     config: &Config,
     cache: Option<Cache>,
 ) -> Result<History, StartError> {
-    let archive = open_archive(&config.archive_place()?).await?;
+    let archive: SharedArchive = match config.archive_place()? {
+        // Other coordinators can reach this one, so they may have the history.
+        ArchivePlace::File(path) if config.cluster.listens()?.is_some() => {
+            Arc::new(SqliteArchive::open_or_set_aside(&path).await?)
+        }
+        place => open_archive(&place).await?,
+    };
     let path = config.archive_file();
     let file = match archive.as_file() {
         None if path.exists() => Some(SqliteArchive::open(&path).await?),

@@ -4,23 +4,25 @@
 //! hung coordinator accepts connections but never replies, and a new one belongs to no group yet.
 
 mod certificates;
+mod changes;
 mod denylist;
 
 use std::error::Error;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use aureole_api::internal::v1::member_collected::Outcome;
 use aureole_api::internal::v1::members_client::MembersClient;
 use aureole_api::internal::v1::upkeep_client::UpkeepClient;
 use aureole_api::internal::v1::{
-    AddMemberRequest, ArchiveRequest, ClusterStatus, CollectRequest, MemberCollected,
-    MembersRequest, MoveBlobsRequest, RemoveMemberRequest, TransferLeaderRequest,
+    ArchiveRequest, ClusterStatus, CollectRequest, MemberCollected, MembersRequest,
+    MoveBlobsRequest, TransferLeaderRequest,
 };
 use serde::Serialize;
 use tonic::transport::Channel;
 use tonic::{Code, Response, Status};
 
 pub use self::certificates::{CertificateReport, CertificatesReport, RevokeTarget};
+pub use self::changes::Change;
 use crate::config::{Config, ConfigError};
 use crate::tls::{
     Identity, IdentityError, Role, Transport, TransportError, explain, lazy_channel, resolve,
@@ -35,13 +37,6 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long a change or a collection may take: a new member catches up within three minutes.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(300);
-
-/// How long an addition is retried. A new pod must start, and DNS caches may give its old address
-/// for another minute.
-const ADD_RETRIES: Duration = Duration::from_secs(120);
-
-/// The pause between those tries.
-const ADD_PAUSE: Duration = Duration::from_secs(1);
 
 /// A client of one coordinator, which forwards to the leader where needed.
 #[derive(Clone, Debug)]
@@ -76,6 +71,9 @@ pub struct ClusterReport {
     pub state_digest: Option<String>,
     /// The cluster's level: the highest that every member's build supports.
     pub level: u32,
+    /// After a change with `--accept-loss`: what the voters lacked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub accepted_loss: Option<String>,
 }
 
 /// One member.
@@ -244,6 +242,7 @@ impl Operator {
         let request = MembersRequest {
             forwarded: true,
             brief: true,
+            recount: None,
         };
         let mut members = self.members.clone();
         self.within(PING_TIMEOUT, members.status(request)).await
@@ -297,66 +296,10 @@ impl Operator {
         let request = MembersRequest {
             forwarded: local,
             brief: false,
+            recount: None,
         };
         let mut members = self.members.clone();
         let answer = self.within(STATUS_TIMEOUT, members.status(request));
-        answer.await.map(read)
-    }
-
-    /// Adds a member, or updates the address of an existing one. While the member or a leader is
-    /// unreachable, it tries again for two minutes.
-    ///
-    /// # Errors
-    /// [`OperatorError::Refused`].
-    pub async fn add(&self, id: u64, address: &str) -> Result<ClusterReport, OperatorError> {
-        self.add_with_progress(id, address, drop).await
-    }
-
-    /// As [`Operator::add`], and passes the reason for each further try to `retrying`.
-    ///
-    /// # Errors
-    /// [`OperatorError::Refused`].
-    pub async fn add_with_progress(
-        &self,
-        id: u64,
-        address: &str,
-        mut retrying: impl FnMut(String),
-    ) -> Result<ClusterReport, OperatorError> {
-        let request = AddMemberRequest {
-            id,
-            address: address.to_owned(),
-            ..AddMemberRequest::default()
-        };
-        let mut members = self.members.clone();
-        let begun = Instant::now();
-        let added = async {
-            loop {
-                match members.add(request.clone()).await {
-                    Err(status)
-                        if status.code() == Code::Unavailable && begun.elapsed() < ADD_RETRIES =>
-                    {
-                        retrying(reason(&status));
-                        tokio::time::sleep(ADD_PAUSE).await;
-                    }
-                    answer => return answer,
-                }
-            }
-        };
-        let answer = self.within(ADD_RETRIES + CHANGE_TIMEOUT, added);
-        answer.await.map(read)
-    }
-
-    /// Removes a member, alive or not.
-    ///
-    /// # Errors
-    /// [`OperatorError::Refused`].
-    pub async fn remove(&self, id: u64) -> Result<ClusterReport, OperatorError> {
-        let request = RemoveMemberRequest {
-            id,
-            ..RemoveMemberRequest::default()
-        };
-        let mut members = self.members.clone();
-        let answer = self.within(CHANGE_TIMEOUT, members.remove(request));
         answer.await.map(read)
     }
 
@@ -472,6 +415,7 @@ fn read(status: ClusterStatus) -> ClusterReport {
         members: members.collect(),
         state_digest: status.state_digest.map(hex::encode),
         level: status.level,
+        accepted_loss: status.accepted_loss,
     }
 }
 

@@ -1,30 +1,37 @@
-//! Keeps revoked credentials revoked through a restore.
+//! Keeps withdrawn what was withdrawn, through a restore.
 //!
-//! A backup lacks the revocations that came after it. So a restored coordinator holds every credential that is older
-//! than the restore, until an operator has repeated those revocations.
+//! A backup lacks the revocations, erasures and other withdrawals that came after it. So a restored coordinator holds
+//! every credential that is older than the restore, and sends no event, until an operator has repeated them.
 
 mod finish;
 mod hold;
+mod list;
+mod repeat;
 mod revocations;
+mod withdrawals;
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_coordinator::Coordinator;
+use aureole_desk::Desk;
 use tokio_util::sync::CancellationToken;
 
 pub use self::finish::{FinishError, FinishRequest, HeldCredential, RestoreReport, finish_restore};
 pub(crate) use self::hold::{Hold, HoldGuard};
-use self::revocations::RevocationFile;
-pub use self::revocations::{RevokedId, surviving_revocations};
+use self::list::WithdrawalFile;
+pub use self::list::surviving_withdrawals;
+pub use self::revocations::RevokedId;
+pub use self::withdrawals::Withdrawal;
 
-/// How often a coordinator looks for new revocations, and for an operator's request.
+/// How often a coordinator looks for new withdrawals, and for an operator's request.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
-/// Keeps the folder's list of revocations current, answers the operator, and ends the hold.
+/// Keeps the folder's list of withdrawals current, answers the operator, and ends the hold.
 pub(crate) async fn run(
     coordinator: Coordinator,
+    desk: Desk,
     folder: PathBuf,
     hold: Arc<Hold>,
     stop: CancellationToken,
@@ -38,14 +45,14 @@ pub(crate) async fn run(
     if stop.run_until_cancelled(caught_up).await.is_none() {
         return;
     }
-    let mut file = RevocationFile::open(&folder).await;
+    let mut file = WithdrawalFile::open(&folder).await;
     while !stop.is_cancelled() {
         let round = async {
             hold.end_if_finished(&coordinator).await;
-            finish::answer(&coordinator, &folder, &hold).await;
+            finish::answer(&coordinator, &desk, &folder, &hold).await;
             tokio::time::sleep(LOOK_EVERY).await;
         };
         stop.run_until_cancelled(round).await;
-        file.update(&coordinator).await;
+        file.update(&coordinator, &desk, stop.is_cancelled()).await;
     }
 }

@@ -38,6 +38,7 @@ impl Relay {
         let wait = Wait::new(asked.unwrap_or_default());
         let travels = verb.input().map_or(Duration::ZERO, travel_time);
         let mut retries = Retries::new(asked.unwrap_or(V::TAKES + travels));
+        let mut has_lost_leader = false;
         loop {
             let mut again = verb.clone();
             if let Some(left) = again.wait() {
@@ -45,11 +46,16 @@ impl Relay {
             }
             let lost = match self.once(by, again, retries.begin()).await {
                 Ok(answer) => return Ok(answer),
+                // Its connection has lasted, so the leader is there.
+                Err(RelayError::TimedOut) if !has_lost_leader && !self.disk_hangs() => {
+                    return Err(slow(retries.took()));
+                }
                 Err(error) => match error.final_answer() {
                     Some(problem) => return Err(problem),
                     None => error.to_string(),
                 },
             };
+            has_lost_leader = true;
             tracing::debug!(reason = lost, "no answer from a leader");
             if !retries.pause().await {
                 tracing::warn!(reason = lost, "a request found no leader in time");
@@ -66,12 +72,16 @@ impl Relay {
         }
         let mut problem = no_leader(took);
         // Raft stands still while a write to its log hangs, so a lone coordinator seems to have no leader.
-        let local = self.local();
-        if local.is_some_and(|local| local.coordinator.disk_hangs()) {
+        if self.disk_hangs() {
             let detail = format!("this coordinator's disk hangs, and {}", problem.detail());
             problem = Problem::new(codes::node::STORAGE, detail);
         }
         problem
+    }
+
+    fn disk_hangs(&self) -> bool {
+        self.local()
+            .is_some_and(|local| local.coordinator.disk_hangs())
     }
 
     /// Tries a verb once, at the current leader.
@@ -126,6 +136,16 @@ impl Relay {
             () = another => Err(RelayError::NotLeader("the leader changed".to_owned())),
         }
     }
+}
+
+/// The answer to a caller whose request took the leader too long.
+fn slow(took: Duration) -> Problem {
+    let detail = format!(
+        "the leader did not finish the request within {:.1} s. A submission may have been accepted: repeat it with \
+         the same idempotency-key",
+        took.as_secs_f64()
+    );
+    Problem::new(codes::node::SLOW, detail)
 }
 
 /// The answer to a caller when there is no leader.

@@ -7,6 +7,7 @@
 //! again changes nothing, except that its erased form replaces the whole one. Pages are ordered by the
 //! time of submission, and their cursor stays valid while tasks are added and removed.
 
+mod pages;
 #[cfg(feature = "services")]
 mod postgres;
 mod retention;
@@ -29,7 +30,10 @@ use serde_json::Value;
 pub use postgres::PostgresArchive;
 pub use retention::{Expiry, Retention};
 pub use schema::{SchemaStep, migrate, schema_steps};
-pub use sqlite::{CopyPage, CopyPosition, SqliteArchive};
+pub use sqlite::{
+    CopyFault, CopyPage, CopyPosition, RecordedExpiry, RowDigest, SPAN_ROWS, Span, SqliteArchive,
+    Table,
+};
 
 /// An archive that several parts of a process share.
 pub type SharedArchive = Arc<dyn Archive>;
@@ -50,7 +54,8 @@ pub trait Archive: Send + Sync + fmt::Debug + 'static {
     /// A finished task.
     async fn task(&self, id: TaskId) -> Result<Option<ArchivedTask>, ArchiveError>;
 
-    /// A page of finished tasks, in the order that the filter says.
+    /// A page of finished tasks, in the order that the filter says. It visits at most
+    /// [`LIST_VISITS_MAX`](crate::LIST_VISITS_MAX) rows, so a short or empty page may have a next one.
     async fn list(&self, filter: &TaskFilter) -> Result<Page, ArchiveError>;
 
     /// Removes at most `limit` tasks that are past their time, the oldest first; says how many.
@@ -300,6 +305,31 @@ pub enum ArchiveError {
     /// The server is a standby, or is set to refuse writes.
     #[error("the archive's server is read-only: archive.url must lead to the primary")]
     ReadOnly,
+    /// The database cannot store every text.
+    #[error(
+        "the archive's database has the encoding {encoding}, which cannot store every label: make one \
+         with `CREATE DATABASE aureole OWNER aureole ENCODING 'UTF8' TEMPLATE template0`, and move any \
+         history into it with pg_dump and pg_restore"
+    )]
+    Encoding {
+        /// The database's encoding.
+        encoding: String,
+    },
+    /// SQLite has found its file malformed.
+    #[error("archive.sqlite is damaged")]
+    Damaged,
+    /// Another program reads the file, so its write-ahead log cannot be emptied.
+    #[error("another program has a query open on archive.sqlite")]
+    InUse,
+    /// The disk cannot take a rewritten file.
+    #[error("the disk lacks the {bytes} free bytes that a rewrite of archive.sqlite needs")]
+    NoRoom {
+        /// The size of the new file.
+        bytes: u64,
+    },
+    /// The file could not be replaced.
+    #[error("archive.sqlite could not be replaced")]
+    Replace(#[source] std::io::Error),
     /// A row is malformed.
     #[error("the archive's row of task {id} has an unreadable {column}")]
     BadRow {
@@ -346,7 +376,8 @@ pub async fn open_archive(place: &ArchivePlace) -> Result<SharedArchive, Archive
 
 impl ArchivedTask {
     /// Whether this is what remains of an erased task.
-    fn is_erased(&self) -> bool {
+    #[must_use]
+    pub fn is_erased(&self) -> bool {
         self.document.get("erased_at").is_some()
     }
 
@@ -399,15 +430,45 @@ impl ArchiveError {
     pub fn is_outage(&self) -> bool {
         match self {
             Self::Late { .. } | Self::Resting { .. } | Self::ReadOnly => true,
+            Self::InUse | Self::NoRoom { .. } | Self::Replace(_) => true,
             Self::Open { source, .. } | Self::Query { source, .. } => is_outage(source),
             Self::Migrate(error) => schema::is_outage(error),
             Self::Address
             | Self::NotBuilt
+            | Self::Encoding { .. }
+            | Self::Damaged
             | Self::BadRow { .. }
             | Self::Nameless
             | Self::BadTime { .. }
             | Self::BadCursor => false,
         }
+    }
+
+    /// Whether the database refuses a value of one row, and may take the others.
+    #[must_use]
+    pub fn is_refused_row(&self) -> bool {
+        let of_row = |code: String| code.len() == 5 && ROW_REFUSALS.contains(&&code[..2]);
+        matches!(self, Self::BadTime { .. }) || self.database_code().is_some_and(of_row)
+    }
+
+    /// Whether the bytes of a SQLite file are wrong.
+    #[must_use]
+    pub fn is_damage(&self) -> bool {
+        let code = self.database_code().filter(|code| code.len() < 5);
+        let code = code.and_then(|code| code.parse::<u32>().ok());
+        matches!(self, Self::Damaged | Self::BadRow { .. } | Self::Nameless)
+            || code.is_some_and(|code| SQLITE_DAMAGE.contains(&(code & 0xff)))
+    }
+
+    fn database_code(&self) -> Option<String> {
+        use sqlx::migrate::MigrateError::{Execute, ExecuteMigration};
+        let (Self::Open { source, .. }
+        | Self::Query { source, .. }
+        | Self::Migrate(Execute(source) | ExecuteMigration(source, _))) = self
+        else {
+            return None;
+        };
+        Some(source.as_database_error()?.code()?.into_owned())
     }
 }
 
@@ -415,6 +476,13 @@ impl ArchiveError {
 /// the disk (53), an operator intervened, as by a shutdown (57), the system failed (58); it takes no writes, as a
 /// standby before its promotion (25006); others were in the way (40001, 40P01, 55P03).
 const OUTAGES: [&str; 8] = ["08", "53", "57", "58", "25006", "40001", "40P01", "55P03"];
+
+/// PostgreSQL's classes for a value that it cannot store (22), a constraint (23), a value that is too large (54), and
+/// an error that a trigger raises (P0).
+const ROW_REFUSALS: [&str; 4] = ["22", "23", "54", "P0"];
+
+/// SQLite's codes for a malformed file (11), and for one that is no database (26).
+const SQLITE_DAMAGE: [u32; 2] = [11, 26];
 
 /// What SQLite says of itself: its file is locked by others (5, 6), may not be written (8) or not be read (10), its
 /// disk is full (13), or the file does not open (14).

@@ -35,8 +35,9 @@ mod vault;
 pub use archive::PostgresArchive;
 pub use archive::{
     ActFilter, Archive, ArchiveClaim, ArchiveError, ArchivePlace, ArchivedAct, ArchivedTask,
-    CopyPage, CopyPosition, Cursor, DigestPage, Expiry, Order, Page, PostgresConfig, Retention,
-    SchemaStep, SharedArchive, SqliteArchive, TaskFilter, migrate, open_archive, schema_steps,
+    CopyFault, CopyPage, CopyPosition, Cursor, DigestPage, Expiry, Order, Page, PostgresConfig,
+    RecordedExpiry, Retention, RowDigest, SPAN_ROWS, SchemaStep, SharedArchive, Span,
+    SqliteArchive, Table, TaskFilter, migrate, open_archive, schema_steps,
 };
 pub use aureole_ledger::{Digest, TaskId};
 pub use blobs::{BlobSource, BlobStore, Blobs, IsReferenced, SharedBlobs};
@@ -50,8 +51,8 @@ pub use depot::{
 };
 pub use filter::DigestFilter;
 pub use limits::{
-    ARCHIVE_PAGE_MAX, BLOB_BYTES_MAX, PART_BYTES, S3_REQUESTS_AT_ONCE, SEALED_OVERHEAD_BYTES,
-    SMALL_BLOB_BYTES_MAX, unseen_time,
+    ARCHIVE_PAGE_MAX, BLOB_BYTES_MAX, LIST_VISITS_MAX, LISTS_AT_ONCE, PART_BYTES,
+    S3_REQUESTS_AT_ONCE, SEALED_OVERHEAD_BYTES, SMALL_BLOB_BYTES_MAX, unseen_time,
 };
 pub use names::HostName;
 pub use pull::{Holder, HolderError, Part, pull, pull_to_disk};

@@ -31,6 +31,15 @@ pub const SEALED_OVERHEAD_BYTES: usize = 40;
 /// Most tasks that one page of the archive holds: a page of 500 documents of 4 KiB is 2 MiB.
 pub const ARCHIVE_PAGE_MAX: u32 = 500;
 
+/// The most rows that the query for one page visits. It then takes some tens of milliseconds, whatever its filters.
+pub const LIST_VISITS_MAX: u32 = 5_000;
+
+/// Callers' lists that run at once. Each takes a core meanwhile.
+pub const LISTS_AT_ONCE: usize = 2;
+
+/// Connections to either database for lists and scans, beside the others: those of the callers, and one for upkeep.
+pub(crate) const SCAN_CONNECTIONS: u32 = LISTS_AT_ONCE as u32 + 1;
+
 /// Digests that a filter holds exactly, in about a MiB.
 pub(crate) const FILTER_EXACT_MAX: usize = 16_384;
 
@@ -45,8 +54,8 @@ pub(crate) const ARCHIVE_CONNECTIONS: u32 = 4;
 /// program holds it for longer than a commit.
 pub(crate) const ARCHIVE_BUSY_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(5);
 
-/// Connections of one process to PostgreSQL: one writes, three read beside it. Seven members then take
-/// 28 of the hundred that a server has by default.
+/// Connections of one process to PostgreSQL: one writes, three read beside it. With those for scans, seven
+/// members take at most 49 of the hundred that a server has by default.
 pub(crate) const POSTGRES_CONNECTIONS: u32 = 4;
 
 /// The timeout of a statement, including its connection. A page or a batch of 128 takes

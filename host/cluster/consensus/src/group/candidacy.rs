@@ -304,8 +304,8 @@ impl Group {
 
     fn removed(&self) -> Reason {
         format!(
-            "member {} was removed from the group. To bring it back, empty its folder, start it to join, and add \
-             it again",
+            "member {} was removed from the group. Keep its folder until the cluster has all its data. To bring \
+             the member back, start it to join on a new folder, and add it again",
             self.identity.member
         )
     }

@@ -7,7 +7,7 @@ use aureole_api::internal::v1::members_server::MembersServer;
 use tokio::sync::watch;
 
 use super::Consensus;
-use crate::members::{ClusterStatus, MemberError, MembersService, Origin, Verb};
+use crate::members::{ClusterStatus, Inventory, MemberError, MembersService, Origin, Verb};
 use crate::raft::Metrics;
 
 /// The members of the group, as far as one member knows them.
@@ -54,6 +54,11 @@ impl Consensus {
         MembersWatch(self.group.raft.metrics())
     }
 
+    /// Lets changes of the voters ask what this member has. Only the first call counts.
+    pub fn attach_inventory(&self, inventory: Arc<dyn Inventory>) {
+        let _ = self.group.inventory.set(inventory);
+    }
+
     /// Returns the service for operators, which members pass on to the leader.
     pub fn members_service(&self) -> MembersServer<MembersService> {
         let group = Arc::clone(&self.group);
@@ -76,7 +81,12 @@ impl Consensus {
     /// [`MemberError`].
     pub async fn add_member(&self, id: u64, address: &str) -> Result<ClusterStatus, MemberError> {
         let address = address.to_owned();
-        self.member_verb(Verb::Add { id, address }).await
+        self.member_verb(Verb::Add {
+            id,
+            address,
+            accept_loss: false,
+        })
+        .await
     }
 
     /// Removes a member, alive or dead.
@@ -84,7 +94,11 @@ impl Consensus {
     /// # Errors
     /// [`MemberError`].
     pub async fn remove_member(&self, id: u64) -> Result<ClusterStatus, MemberError> {
-        self.member_verb(Verb::Remove { id }).await
+        self.member_verb(Verb::Remove {
+            id,
+            accept_loss: false,
+        })
+        .await
     }
 
     /// Makes another member the leader.

@@ -18,8 +18,13 @@ use crate::raft::Member;
 
 impl Group {
     /// Adds a member, or updates its address. Returns when it is a voter and the change of the
-    /// voters is complete.
-    pub(crate) async fn add(&self, id: u64, address: &str) -> Result<(), MemberError> {
+    /// voters is complete, with the loss that was accepted.
+    pub(crate) async fn add(
+        &self,
+        id: u64,
+        address: &str,
+        accepts_loss: bool,
+    ) -> Result<Option<String>, MemberError> {
         if self.address.is_empty() {
             return Err(MemberError::NoAddress);
         }
@@ -44,13 +49,16 @@ impl Group {
         }
         let admitted = self.admit((id, member.incarnation), certificate);
         admitted.await.map_err(unwritten)?;
-        if !self.voters().contains(&id) {
+        let (mut voters, mut loss) = (self.next_voters(), None);
+        if voters.insert(id) {
             self.catch_up(id).await?;
+            loss = self.check_voters(&voters, accepts_loss).await?;
         }
         // Do this even for a voter, to finish a change that was interrupted between its two
         // entries. Otherwise it changes nothing.
         self.change(ChangeMembers::AddVoterIds(BTreeSet::from([id])))
-            .await
+            .await?;
+        Ok(loss)
     }
 
     /// Asks for the identity and the certificate of the member at an address, and refuses a member that must not be
@@ -143,24 +151,30 @@ impl Group {
         })
     }
 
-    /// Removes a member. It may be dead; it may be this one.
-    pub(crate) async fn remove(&self, id: u64) -> Result<(), MemberError> {
+    /// Removes a member, and returns the loss that was accepted. It may be dead; it may be this one.
+    pub(crate) async fn remove(
+        &self,
+        id: u64,
+        accepts_loss: bool,
+    ) -> Result<Option<String>, MemberError> {
         if !self.members().contains_key(&id) {
             return Err(MemberError::Unknown { id });
         }
         self.note_certificates().await;
-        let voters = self.voters();
-        if voters.contains(&id) {
-            if voters.len() == 1 {
-                return Err(MemberError::LastVoter { id });
-            }
-            // The member is not kept as a learner: it is gone once the second entry is committed.
-            self.change(ChangeMembers::RemoveVoters(BTreeSet::from([id])))
-                .await
-        } else {
-            self.change(ChangeMembers::RemoveNodes(BTreeSet::from([id])))
-                .await
+        let (leaving, mut voters) = (BTreeSet::from([id]), self.next_voters());
+        if !self.voters().contains(&id) {
+            self.change(ChangeMembers::RemoveNodes(leaving)).await?;
+            return Ok(None);
         }
+        let loss = match voters.remove(&id) {
+            _ if voters.is_empty() => return Err(MemberError::LastVoter { id }),
+            true => self.check_voters(&voters, accepts_loss).await?,
+            // An interrupted removal was checked when it began.
+            false => None,
+        };
+        // The member is not kept as a learner: it is gone once the second entry is committed.
+        self.change(ChangeMembers::RemoveVoters(leaving)).await?;
+        Ok(loss)
     }
 
     /// Commits a change of the members.
@@ -206,6 +220,16 @@ impl Group {
         nodes.map(|(&id, member)| (id, member.clone())).collect()
     }
 
+    /// The voters once an unfinished change is complete.
+    fn next_voters(&self) -> BTreeSet<u64> {
+        let membership = self.membership();
+        membership
+            .get_joint_config()
+            .last()
+            .cloned()
+            .unwrap_or_default()
+    }
+
     /// All voters. During a change, both the old and the new ones.
     pub(crate) fn voters(&self) -> BTreeSet<u64> {
         let metrics = self.raft.metrics();
@@ -218,8 +242,8 @@ impl Group {
     }
 }
 
-/// Converts the error of an unwritten entry for the caller that adds a member.
-fn unwritten(error: ProposeError) -> MemberError {
+/// Converts the error of an unwritten entry for the caller that changes the members.
+pub(super) fn unwritten(error: ProposeError) -> MemberError {
     match error {
         ProposeError::NotLeader { .. } => MemberError::NoLeader,
         ProposeError::Undecided { waited } => undecided(waited),

@@ -8,16 +8,25 @@ use aureole_channels::Channel;
 use aureole_ledger::Act;
 use tonic::{Code, Response, Status};
 
-use super::{ClusterStatus, MemberError};
+use super::{ClusterStatus, MemberError, UnsafeChange};
 use crate::group::{Group, Leader};
 use crate::limits::{FORWARD_PATIENCE, HELLO_PATIENCE};
 
 /// A change of the members.
 #[derive(Clone, Debug)]
 pub(crate) enum Verb {
-    Add { id: u64, address: String },
-    Remove { id: u64 },
-    Transfer { id: u64 },
+    Add {
+        id: u64,
+        address: String,
+        accept_loss: bool,
+    },
+    Remove {
+        id: u64,
+        accept_loss: bool,
+    },
+    Transfer {
+        id: u64,
+    },
 }
 
 /// Where a change comes from.
@@ -52,6 +61,7 @@ impl Group {
             let request = v1::MembersRequest {
                 forwarded: true,
                 brief: false,
+                recount: None,
             };
             let send =
                 |mut client: MembersClient<Channel>| async move { client.status(request).await };
@@ -69,6 +79,7 @@ impl Group {
         let request = v1::MembersRequest {
             forwarded: true,
             brief: true,
+            recount: None,
         };
         let answer = tokio::time::timeout(HELLO_PATIENCE, client.status(request)).await;
         let members = answer.ok()?.ok()?.into_inner().members;
@@ -101,16 +112,27 @@ impl Group {
         }
         let (before, act) = (self.membership(), verb.act());
         let done = match verb {
-            Verb::Add { id, address } => self.add(id, &address).await,
-            Verb::Remove { id } => self.remove(id).await,
-            Verb::Transfer { id } => self.transfer(id).await,
+            Verb::Add {
+                id,
+                address,
+                accept_loss,
+            } => self.add(id, &address, accept_loss).await,
+            Verb::Remove { id, accept_loss } => self.remove(id, accept_loss).await,
+            // The policy has its own checks, and at a shutdown any successor is better than none.
+            Verb::Transfer { id } if asked.actor.is_some() && self.lacks_history(id).await => {
+                Err(MemberError::LacksHistory { id })
+            }
+            Verb::Transfer { id } => self.transfer(id).await.map(|()| None),
         };
         let is_done = match act {
             Act::LeaderMoved { member } => done.is_ok() && member != self.identity.member,
             // A half-finished change counts too, because a learner gets the whole state.
             _ => self.membership() != before,
         };
-        let status = done.map(|()| ClusterStatus::of(self));
+        let status = done.map(|accepted_loss| ClusterStatus {
+            accepted_loss,
+            ..ClusterStatus::of(self)
+        });
         (status, is_done.then_some(act))
     }
 
@@ -143,8 +165,13 @@ impl Group {
 async fn send(mut client: MembersClient<Channel>, verb: Verb, actor: Option<String>) -> Answer {
     let forwarded = true;
     match verb {
-        Verb::Add { id, address } => {
+        Verb::Add {
+            id,
+            address,
+            accept_loss,
+        } => {
             let request = v1::AddMemberRequest {
+                accept_loss,
                 id,
                 address,
                 forwarded,
@@ -152,8 +179,9 @@ async fn send(mut client: MembersClient<Channel>, verb: Verb, actor: Option<Stri
             };
             client.add(request).await
         }
-        Verb::Remove { id } => {
+        Verb::Remove { id, accept_loss } => {
             let request = v1::RemoveMemberRequest {
+                accept_loss,
                 id,
                 forwarded,
                 actor,
@@ -177,11 +205,11 @@ impl Verb {
     /// The act that is recorded on the trail after the change.
     fn act(&self) -> Act {
         match self {
-            Self::Add { id, address } => Act::MemberAdded {
+            Self::Add { id, address, .. } => Act::MemberAdded {
                 member: *id,
                 address: address.clone(),
             },
-            Self::Remove { id } => Act::MemberRemoved { member: *id },
+            Self::Remove { id, .. } => Act::MemberRemoved { member: *id },
             Self::Transfer { id } => Act::LeaderMoved { member: *id },
         }
     }
@@ -191,19 +219,24 @@ impl Verb {
 
 impl MemberError {
     /// The error's gRPC code.
-    pub(super) fn code(&self) -> Code {
+    #[must_use]
+    pub fn code(&self) -> Code {
         match self {
             Self::NoLeader
             | Self::Undecided { .. }
             | Self::Stopped { .. }
             | Self::NotTaken { .. }
             | Self::Unreachable { .. }
+            | Self::LacksHistory { .. }
             | Self::Behind { .. } => Code::Unavailable,
+            // The caller waits for the copies, and repeats the request.
+            Self::Unsafe(UnsafeChange::Incomplete(_)) => Code::Aborted,
             Self::Unknown { .. } => Code::NotFound,
             Self::Full { .. } => Code::ResourceExhausted,
             Self::Dial(_) => Code::InvalidArgument,
             Self::Leader { code, .. } => *code,
             Self::LastVoter { .. }
+            | Self::Unsafe(UnsafeChange::NoMajority { .. })
             | Self::NoAddress
             | Self::Another { .. }
             | Self::NotEmpty { .. }

@@ -8,7 +8,7 @@ use aureole_ledger::{Command, LEVEL};
 use tonic::{Request, Response, Status};
 
 use super::forward::{Origin, SelfReport, Verb};
-use super::trail::{AuditFailure, AuditRecorder};
+use super::trail::{AuditFailure, AuditRecorder, is_passed_on};
 use super::{ClusterStatus, MemberError, MemberStatus, Requester};
 use crate::group::Group;
 use crate::runtime::apart;
@@ -91,13 +91,25 @@ fn refuse(error: &MemberError) -> Status {
 #[tonic::async_trait]
 impl MembersRpc for MembersService {
     async fn status(&self, request: Request<v1::MembersRequest>) -> Reply {
-        let v1::MembersRequest { forwarded, brief } = request.into_inner();
+        let v1::MembersRequest {
+            forwarded,
+            brief,
+            recount,
+        } = request.into_inner();
         let mut status = self.group.status(forwarded).await;
         if status.member == self.group.identity.member && !brief {
             self.stamp(&mut status).await;
         }
         self.ask_members(&mut status, forwarded).await;
-        Ok(Response::new(status.into()))
+        let mut status = v1::ClusterStatus::from(status);
+        if let Some(recount) = recount {
+            let holdings = self.group.holdings(recount).await;
+            status.holdings = Some(v1::Holdings {
+                lacking: holdings.lacking,
+                fetched_tasks: holdings.fetched_tasks,
+            });
+        }
+        Ok(Response::new(status))
     }
 
     async fn add(&self, request: Request<v1::AddMemberRequest>) -> Reply {
@@ -107,8 +119,13 @@ impl MembersRpc for MembersService {
             address,
             forwarded,
             actor,
+            accept_loss,
         } = request.into_inner();
-        let verb = Verb::Add { id, address };
+        let verb = Verb::Add {
+            id,
+            address,
+            accept_loss,
+        };
         self.carry_out(verb, requester.into_origin(forwarded, actor))
             .await
     }
@@ -119,8 +136,9 @@ impl MembersRpc for MembersService {
             id,
             forwarded,
             actor,
+            accept_loss,
         } = request.into_inner();
-        let verb = Verb::Remove { id };
+        let verb = Verb::Remove { id, accept_loss };
         self.carry_out(verb, requester.into_origin(forwarded, actor))
             .await
     }
@@ -147,7 +165,7 @@ impl MembersRpc for MembersService {
         }
         let command = Command::decode(&request.into_inner().command);
         let command = command.map_err(|error| Status::invalid_argument(error.to_string()))?;
-        if !matches!(command, Command::RecordAct { .. }) {
+        if !is_passed_on(&command) {
             let why = format!("{} is not an administrative act", command.name());
             return Err(Status::invalid_argument(why));
         }
@@ -186,6 +204,8 @@ impl From<ClusterStatus> for v1::ClusterStatus {
             members: members.collect(),
             state_digest: status.state_digest,
             level: status.level,
+            accepted_loss: status.accepted_loss,
+            holdings: None,
         }
     }
 }
@@ -216,6 +236,7 @@ impl From<v1::ClusterStatus> for ClusterStatus {
             members: members.collect(),
             state_digest: status.state_digest,
             level: status.level,
+            accepted_loss: status.accepted_loss,
         }
     }
 }

@@ -30,6 +30,8 @@ pub struct ClusterStatus {
     pub state_digest: Option<Vec<u8>>,
     /// The cluster's level, which every member's build has.
     pub level: u32,
+    /// After a change that accepted a loss: what the voters lacked.
+    pub accepted_loss: Option<String>,
 }
 
 /// One member of the group.
@@ -106,6 +108,7 @@ impl ClusterStatus {
             snapshot: metrics.snapshot.map(|id| id.index),
             members: members.collect(),
             state_digest: None,
+            accepted_loss: None,
             level: group.facts.read(State::level),
         }
     }

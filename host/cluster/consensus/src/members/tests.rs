@@ -149,8 +149,8 @@ async fn a_change_while_another_is_undecided_is_refused() {
     let both = |metrics: &Metrics| metrics.membership_config.membership().voter_ids().count() == 2;
     let seen = group.raft.wait(None).metrics(both, "two voters").await;
     seen.unwrap();
-    let error = group.remove(2).await.unwrap_err();
-    assert!(matches!(error, MemberError::Refused { .. }), "{error}");
+    let error = group.remove(2, false).await.unwrap_err();
+    assert!(matches!(error, MemberError::Undecided { .. }), "{error}");
     undecided.abort();
 }
 
@@ -167,9 +167,10 @@ async fn second() -> (Consensus, String, TempDir) {
         .await
         .unwrap();
     let service = RaftServer::new(RaftService::new(Arc::clone(&started.group)));
+    let members = started.members_service();
     tokio::spawn(async move {
         let incoming = TcpListenerStream::new(listener);
-        let served = Server::builder().add_service(service);
+        let served = Server::builder().add_service(service).add_service(members);
         served.serve_with_incoming(incoming).await.unwrap();
     });
     (started, address, dir)
@@ -208,14 +209,14 @@ async fn a_change_that_was_interrupted_is_shown_and_the_same_verb_finishes_it() 
     let voters = ChangeMembers::AddVoterIds(BTreeSet::from([2]));
     interrupt(group, voters).await;
     assert_eq!(changing(group), [(1, None), (2, Some(true))]);
-    group.add(2, &address).await.unwrap();
+    group.add(2, &address, false).await.unwrap();
     assert_eq!(changing(group), [(1, None), (2, None)]);
     assert_eq!(group.voters(), [1, 2].into());
 
     let voters = ChangeMembers::RemoveVoters(BTreeSet::from([2]));
     interrupt(group, voters).await;
     assert_eq!(changing(group), [(1, None), (2, Some(false))]);
-    group.remove(2).await.unwrap();
+    group.remove(2, false).await.unwrap();
     assert_eq!(changing(group), [(1, None)]);
 }
 
@@ -228,7 +229,7 @@ async fn a_member_that_stops_during_a_change_says_so() {
     };
     let address = gated.serve().await;
     let group = Arc::clone(&started.group);
-    let added = tokio::spawn(async move { group.add(2, &address).await });
+    let added = tokio::spawn(async move { group.add(2, &address, false).await });
     gated.asked.notified().await;
     started.group.halt.end(&started.group.raft).await;
     gated.answers.notify_one();
@@ -242,7 +243,7 @@ async fn a_member_of_an_earlier_build_is_not_added() {
     let gated = GatedMember::default();
     let address = gated.serve().await;
     gated.answers.notify_one();
-    let error = started.group.add(2, &address).await.unwrap_err();
+    let error = started.group.add(2, &address, false).await.unwrap_err();
     assert!(
         matches!(
             error,

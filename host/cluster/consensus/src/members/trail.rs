@@ -41,6 +41,22 @@ pub(super) enum AuditFailure {
     Refused(String),
 }
 
+/// Says whether a follower may have the leader commit this: an act, or a withdrawal that is repeated after a restore.
+pub(super) const fn is_passed_on(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::RecordAct(_)
+            | Command::Audited(_)
+            | Command::EraseTask(_)
+            | Command::DeleteWebhook(_)
+            | Command::ChangeWebhook(_)
+            | Command::CancelTask(_)
+            | Command::SharePlugin(_)
+            | Command::RetirePlugin(_)
+            | Command::ConfigurePlugin(_)
+    )
+}
+
 // === impl AuditRecorder ===
 
 impl AuditRecorder {
@@ -61,6 +77,11 @@ impl AuditRecorder {
             actor: actor.to_owned(),
             at: self.clock.now(),
         });
+        self.commit(command).await
+    }
+
+    /// As [`Self::record`], for any command of [`is_passed_on`].
+    pub(crate) async fn commit(&self, command: Command) -> Result<(), String> {
         let mut why = "the cluster has no leader at the moment".to_owned();
         let tries = async {
             loop {

@@ -10,7 +10,7 @@
 //! In an object store only the leader removes blobs, and only while no copy of the cluster uses the
 //! prefix. Each member empties its own disk of the old blobs that the store has.
 //!
-//! A collection also removes erased tasks from the member's snapshot and Raft log.
+//! A collection also removes erased tasks from the member's snapshot, Raft log and archive.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -42,6 +42,22 @@ pub trait Roots: Send + Sync + fmt::Debug + 'static {
     /// # Errors
     /// The complete list could not be determined.
     async fn add_roots(&self, referenced: &mut DigestFilter) -> Result<(), RootsError>;
+
+    /// Checks the source before blobs are removed by it.
+    ///
+    /// # Errors
+    /// It must not be relied on.
+    async fn audit(&self) -> Result<(), RootsError> {
+        Ok(())
+    }
+
+    /// Removes what the source's own files have of erased tasks.
+    ///
+    /// # Errors
+    /// Some of it may still be there.
+    async fn tidy(&self) -> Result<(), RootsError> {
+        Ok(())
+    }
 }
 
 /// Why garbage collection failed, entirely or in part.
@@ -67,6 +83,9 @@ pub enum CollectError {
     /// The blobs were collected, but Raft's files were not replaced.
     #[error("erased tasks are still in the snapshot or the Raft log, so try again: {0}")]
     RaftFiles(String),
+    /// The blobs were collected, but the archive's file was not cleared.
+    #[error("erased tasks may still be in the archive's files, so try again")]
+    ArchiveFiles(#[source] RootsError),
     /// Another member failed.
     #[error("another member could not remove its unused blobs")]
     Peer(#[from] PeerError),
@@ -214,12 +233,20 @@ impl Collector {
             Some(member) if !dry_run => Box::pin(member.consensus().purge_erased()).await,
             _ => Ok(()),
         };
+        let mut tidied = Ok(());
+        for roots in self.roots.iter().filter(|_| !dry_run) {
+            tidied = tidied.and(roots.tidy().await);
+        }
         let collected = collected?;
         purged.map_err(CollectError::RaftFiles)?;
+        tidied.map_err(CollectError::ArchiveFiles)?;
         Ok(collected)
     }
 
     async fn collect_blobs(&self, dry_run: bool) -> Result<Collected, CollectError> {
+        for roots in self.roots.iter().filter(|_| !dry_run) {
+            roots.audit().await.map_err(CollectError::Roots)?;
+        }
         let (referenced, grace) = self.referenced().await.map_err(CollectError::Roots)?;
         let collected = match &self.bucket {
             Some(home) if home.bucket.is_home() => {

@@ -15,6 +15,7 @@
 //! All of this may happen late or twice. Only the state of the disk depends on it.
 
 mod archived;
+mod count;
 mod probe;
 mod pull;
 mod scrub;
@@ -36,6 +37,8 @@ use tokio::time::{MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;
 
 pub use self::archived::{ArchivedBlobs, ArchivedPage};
+use self::count::Count;
+pub(crate) use self::count::Counter;
 use super::collect::Collector;
 use super::keys::{InputStatus, KeyRing, KeysError};
 use super::limits::{
@@ -87,6 +90,10 @@ pub struct Upkeep {
     pub fault: Option<StorageFault>,
     /// When a part was last seen to fail, by the cluster's clock.
     pub fault_seen_at: Option<Millis>,
+    /// The last count of the ledger's blobs and keys.
+    pub ledger_count: Option<Count>,
+    /// The last such count that the archive's blobs were added to.
+    pub whole_count: Option<Count>,
 }
 
 /// The upkeep of one member. Dropping it without [`BlobMaintainer::stop`] ends it at once.
@@ -111,6 +118,8 @@ struct Shared {
     archive_due: Notify,
     /// Counts those requests. A check answers only those that were made before it began.
     doubts: AtomicU64,
+    /// The log entry since which a change of the voters wants a count.
+    count_wanted: AtomicU64,
     /// Whether there is an archive to check.
     has_archive: bool,
     /// Blobs that are damaged on this disk and not replaced yet. They count as missing.
@@ -168,7 +177,6 @@ impl BlobMaintainer {
             archive_unchecked: archive.is_some(),
             ..Upkeep::default()
         });
-        coordinator.attach_upkeep(seen.clone());
         // Subscribe before the first check, so that no change is missed.
         let events = coordinator.subscribe();
         let shared = Arc::new(Shared {
@@ -181,10 +189,14 @@ impl BlobMaintainer {
             everything: Notify::new(),
             archive_due: Notify::new(),
             doubts: AtomicU64::new(0),
+            count_wanted: AtomicU64::new(0),
             has_archive: archive.is_some(),
             damaged: Mutex::default(),
             stop: stop.clone(),
         });
+        shared
+            .coordinator
+            .attach_upkeep(seen.clone(), Counter(Arc::downgrade(&shared)));
         let (named, queue) = mpsc::channel(PULLS_QUEUED_MAX);
         let mut tasks = vec![
             tokio::spawn(watch_events(Arc::clone(&shared), events, named)),

@@ -48,6 +48,17 @@ impl Coordinator {
         self.health().note_disk_full();
     }
 
+    /// Notes that this member's copy of the history is not known to be whole, and how many tasks it has fetched. No
+    /// change of the voters relies on it meanwhile. `None` ends that.
+    pub fn note_history_fetched(&self, tasks: Option<u64>) {
+        *self.inner.parts.fetched_tasks.lock() = tasks;
+    }
+
+    /// Notes whether this member's copy of the history is unfit for reads. It counts as unfit to lead meanwhile.
+    pub fn set_lacks_history(&self, lacks: bool) {
+        self.health().set_lacks_history(lacks);
+    }
+
     /// Returns why this leader works badly and stays, or why an earlier one has recently handed over.
     pub fn leader_verdict(&self) -> Option<LeaderVerdict> {
         self.health().verdict()

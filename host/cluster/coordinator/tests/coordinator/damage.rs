@@ -30,7 +30,7 @@ async fn one_flipped_bit_in_a_members_log_is_found_before_it_votes() {
     assert!(
         error
             .to_string()
-            .contains("remove this member from the group, empty its folder and add it again"),
+            .contains("remove this member from the group, keep this folder, and add"),
         "{error}"
     );
 

@@ -7,13 +7,17 @@ use std::error::Error;
 
 use aureole_ledger::commands::ForgetErased;
 
-use super::{BATCH_MAX, BatchOutcome, Round, row};
+use super::batches::{BATCH_MAX, BatchOutcome, Round, row};
 
 /// Moves a batch of erased tasks to the archive.
 pub(super) async fn move_erased(round: &Round<'_>) -> BatchOutcome {
     let (desk, coordinator) = (round.desk, &round.desk.coordinator);
     let batch = coordinator.read(|state| {
-        let erased = state.erasures().keys().take(BATCH_MAX);
+        let erased = state
+            .erasures()
+            .keys()
+            .filter(|id| !round.refused.has(id))
+            .take(BATCH_MAX);
         Vec::from_iter(erased.map(|id| (*id, state.entry(id))))
     });
     if batch.is_empty() {
@@ -39,6 +43,7 @@ pub(super) async fn move_erased(round: &Round<'_>) -> BatchOutcome {
         stopped @ (BatchOutcome::Nothing | BatchOutcome::Failed) => return stopped,
     }
     let (is_full, now) = (tasks.len() == BATCH_MAX, coordinator.now());
+    tasks.retain(|id| !round.refused.has(id));
     match coordinator.propose(ForgetErased { tasks, now }).await {
         Ok(_) if is_full => BatchOutcome::More,
         Ok(_) => BatchOutcome::Nothing,

@@ -81,5 +81,6 @@ async fn has_task(archive: &SharedArchive, circuit: CircuitId) -> Result<bool, A
         limit: 1,
         ..TaskFilter::default()
     };
-    Ok(!archive.list(&filter).await?.tasks.is_empty())
+    let page = archive.list(&filter).await?;
+    Ok(!page.tasks.is_empty() || page.next.is_some())
 }

@@ -18,6 +18,7 @@ use aureole_store::{
 
 use super::COPY_PATIENCE;
 use super::claim::own_claim;
+use crate::archivist::Copies;
 
 /// Why the configured archive cannot be used as the cluster's.
 #[derive(Debug, thiserror::Error)]
@@ -43,7 +44,7 @@ pub enum UnusableArchive {
     Lacking { known: u64, found: u64 },
     /// This coordinator's copy is behind, or its configuration lacks the cluster's database.
     #[error(
-        "history is in the archive {known}, and this coordinator's archive.sqlite lacks some of it: \
+        "history is in the archive {known}, and this coordinator's archive.sqlite lacks some of it or is damaged: \
          wait while it is copied from the other coordinators, or set archive.url if they have one"
     )]
     Behind { known: ArchiveId },
@@ -65,6 +66,7 @@ pub enum UnusableArchive {
 pub struct ArchiveRoots {
     pub(crate) archive: SharedArchive,
     pub(crate) coordinator: Coordinator,
+    copies: Option<Copies>,
 }
 
 /// The roots if an operator accepts the configured archive. Blobs that only the previous archive
@@ -83,8 +85,9 @@ pub async fn recognise(
     // Read the ledger first, because the database's mark is raised before the ledger's.
     let (known, acts) = coordinator.read(|state| (state.archive(), state.archived_acts()));
     let found = archive.mark().await?;
+    let has_fault = archive.as_file().is_some_and(|file| file.fault().is_some());
     match known {
-        Some(known) if is_copy(coordinator, archive) && !found.includes(known) => {
+        Some(known) if is_copy(coordinator, archive) && (has_fault || !found.includes(known)) => {
             let known = known.archive;
             return Err(UnusableArchive::Behind { known });
         }
@@ -160,7 +163,17 @@ impl ArchiveRoots {
     /// Takes the coordinator, whose ledger records the cluster's archive, and the configured
     /// archive.
     pub fn shared(coordinator: &Coordinator, archive: &SharedArchive) -> Arc<Self> {
+        Self::with_copies(coordinator, archive, None)
+    }
+
+    /// As [`Self::shared`]. If the archive is this member's copy, a collection also audits it and tidies it.
+    pub fn with_copies(
+        coordinator: &Coordinator,
+        archive: &SharedArchive,
+        copies: Option<&Copies>,
+    ) -> Arc<Self> {
         Arc::new(Self {
+            copies: archive.as_file().and(copies).cloned(),
             archive: Arc::clone(archive),
             coordinator: coordinator.clone(),
         })
@@ -173,6 +186,20 @@ impl Roots for ArchiveRoots {
         let is_whole = wait_for_copy(&self.coordinator, &self.archive).await?;
         let check = (!is_whole).then_some(&self.coordinator);
         add_digests(&self.archive, check, referenced).await
+    }
+
+    async fn audit(&self) -> Result<(), RootsError> {
+        match &self.copies {
+            Some(copies) => Ok(Box::pin(copies.audit()).await?),
+            None => Ok(()),
+        }
+    }
+
+    async fn tidy(&self) -> Result<(), RootsError> {
+        match &self.copies {
+            Some(copies) => Ok(copies.tidy(true).await?),
+            None => Ok(()),
+        }
     }
 }
 

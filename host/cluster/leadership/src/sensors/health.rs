@@ -42,6 +42,7 @@ pub struct MemberHealth {
     disk_hangs: Arc<AtomicBool>,
     is_blocked: AtomicBool,
     is_nearly_full: AtomicBool,
+    lacks_history: AtomicBool,
     /// For how many more rounds a refused write counts.
     refusal_rounds: AtomicU32,
     published: Mutex<Published>,
@@ -100,6 +101,8 @@ impl MemberHealth {
             Some(HealthFault::Verifier)
         } else if let Some(fault) = storage {
             Some(HealthFault::Storage(fault))
+        } else if self.lacks_history.load(Ordering::Relaxed) {
+            Some(HealthFault::History)
         } else {
             let was_refused = self.refusal_rounds.load(Ordering::Relaxed) > 0;
             was_refused.then_some(HealthFault::WriteRefused)
@@ -144,6 +147,11 @@ impl MemberHealth {
     /// Notes whether this member's disk is near its reserve, which makes it a worse successor.
     pub fn set_nearly_full(&self, is_nearly_full: bool) {
         self.is_nearly_full.store(is_nearly_full, Ordering::Relaxed);
+    }
+
+    /// Notes whether this member's copy of the history is unfit for reads, beyond the moment that a batch takes.
+    pub fn set_lacks_history(&self, lacks: bool) {
+        self.lacks_history.store(lacks, Ordering::Relaxed);
     }
 
     /// Says whether this member's disk hangs.

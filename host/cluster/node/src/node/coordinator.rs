@@ -35,7 +35,7 @@ use super::acceptor;
 use super::disk::DiskGuard;
 use super::runtimes::{self, OnRuntime};
 use super::{StartError, bind, cores, provers_config, sandboxes_config};
-use crate::archivist::{self, Copies};
+use crate::archivist::{self, Copies, HistoryService};
 use crate::certificates::OwnCertificates;
 use crate::certificates::service::CertificatesService;
 use crate::config::{Config, Founding};
@@ -71,6 +71,7 @@ pub(super) struct Member {
     maintainer: BlobMaintainer,
     history: History,
     copies: Option<Copies>,
+    links: Arc<Links>,
     checkpoint_signer: CheckpointSigner,
     log_maintainer: LogMaintainer,
     verifications: Verifications,
@@ -159,8 +160,18 @@ impl Member {
             log_key,
             CopyCheck::open(data("log.birth")),
         );
+        let copies = history.file().map(|file| {
+            let (is_archive, disk) = (!history.is_shared(), replicated.local().clone());
+            Copies::new(
+                file.clone(),
+                is_archive,
+                coordinator.clone(),
+                links.clone(),
+                disk,
+            )
+        });
         // In this order: a task is in the archive before the ledger forgets it.
-        let archived = ArchiveRoots::shared(&coordinator, history.archive());
+        let archived = ArchiveRoots::with_copies(&coordinator, history.archive(), copies.as_ref());
         let roots: Vec<Arc<dyn Roots>> = vec![Arc::new(coordinator.clone()), archived.clone()];
         let collector =
             Collector::new(replicated.local().clone(), roots).of_member(&coordinator, bucket);
@@ -172,15 +183,10 @@ impl Member {
             collector.clone(),
             Some(archived),
         );
-        let copies = history.file().map(|file| Copies {
-            file: file.clone(),
-            coordinator: coordinator.clone(),
-            peers: links.clone(),
-        });
         let log_maintainer = LogMaintainer::start(
             LogMaintainerConfig::default(),
             coordinator.clone(),
-            links,
+            links.clone(),
             checkpoint_signer.clone(),
         );
         let router =
@@ -195,6 +201,7 @@ impl Member {
             maintainer,
             history,
             copies,
+            links,
             checkpoint_signer,
             log_maintainer,
             verifications,
@@ -244,6 +251,7 @@ impl Member {
         }
         let mut background = vec![tokio::spawn(restore::run(
             self.coordinator.clone(),
+            desk.clone(),
             config.data_dir.clone(),
             Arc::clone(&self.hold),
             stop.clone(),
@@ -254,7 +262,12 @@ impl Member {
             coordinator: self.coordinator.clone(),
             member: self.coordinator.id(),
         };
-        let archivist = tokio::spawn(archivist::run(desk, self.copies.clone(), stop.clone()));
+        let archivist = tokio::spawn(archivist::run(
+            desk,
+            self.copies.clone(),
+            self.links.clone(),
+            stop.clone(),
+        ));
         let listener = self.listener.lock().take();
         background.push(archivist);
         if let Some(listener) = listener {
@@ -296,7 +309,13 @@ impl Member {
         let dispatcher = Dispatcher::new(office, sender, webhooks.schedule());
         desk.deliver_by(dispatcher.clone());
         let delivering = post::run(self.coordinator.clone(), dispatcher, stop.clone());
-        Ok(Some(tokio::spawn(delivering)))
+        let (hold, stop) = (Arc::clone(&self.hold), stop.clone());
+        Ok(Some(tokio::spawn(async move {
+            // A restored webhook may have been deleted since, and a restored event's task erased.
+            if stop.run_until_cancelled(hold.ended()).await.is_some() {
+                delivering.await;
+            }
+        })))
     }
 
     /// Serves the internal gRPC services, each restricted to the roles that may call it.
@@ -330,8 +349,10 @@ impl Member {
             Arc::clone(self.history.archive()),
             self.copies.clone(),
         );
-        let copies = self.copies.clone();
-        let copies = copies.map(|copies| guarded(copies.server(), members.clone()));
+        let history = guarded(
+            HistoryService::server(self.history.clone()),
+            members.clone(),
+        );
         let certificates = CertificatesService::server(coordinator.clone(), transport);
         let everyone =
             transport.guard(&[Role::Coordinator, Role::Admin, Role::Worker, Role::Gateway]);
@@ -383,7 +404,7 @@ impl Member {
                 DiskGuard(workers, coordinator.clone()),
             ))
             .add_optional_service(direct)
-            .add_optional_service(copies)
+            .add_service(history)
             .add_service(guarded(
                 DeskService::server(local),
                 GatewayGuard(gateways, coordinator.clone()),

@@ -9,29 +9,31 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use aureole_coordinator::Coordinator;
+use aureole_desk::Desk;
 use aureole_ledger::{Act, RESTORE_LEVEL, State};
 use serde::{Deserialize, Serialize};
 
 use super::hold::{Hold, millis};
-use super::{LOOK_EVERY, RevokedId};
+use super::repeat::{ACTOR, Repeater};
+use super::{LOOK_EVERY, RevokedId, Withdrawal};
 use crate::tls::write_public;
 
 const REQUEST: &str = "restore.request";
 const ANSWER: &str = "restore.answer";
 
-/// Who the audit trail names.
-const ACTOR: &str = "finish-restore";
-
 /// How long the command waits. The coordinators may have been started just now.
 const PATIENCE: Duration = Duration::from_secs(120);
+
+/// How much longer it waits for each line of the lists.
+const PATIENCE_PER_LINE: Duration = Duration::from_millis(50);
 
 /// What the operator asks for.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct FinishRequest {
     /// Ids that the operator has typed. An unknown one stops the command, because a typo would release a stolen key.
     pub typed: BTreeSet<RevokedId>,
-    /// Ids from the lists that have survived. Those of later API keys and tenants are skipped.
-    pub listed: BTreeSet<RevokedId>,
+    /// The lines of the lists that have survived. Those about something newer than the backup are skipped.
+    pub listed: BTreeSet<Withdrawal>,
     /// Without this, the coordinator only lists what it holds.
     pub release: bool,
 }
@@ -41,7 +43,7 @@ pub struct FinishRequest {
 pub struct RestoreReport {
     /// Whether the coordinator held credentials when it was asked.
     pub was_held: bool,
-    /// What was revoked again.
+    /// What was withdrawn again.
     pub revoked: Vec<String>,
     /// What the ledger knows and has not revoked. It lacks join tokens, and certificates other than the workers'.
     pub valid: Vec<HeldCredential>,
@@ -105,11 +107,13 @@ pub async fn finish_restore(
             tokio::time::sleep(LOOK_EVERY / 5).await;
         }
     };
-    if tokio::time::timeout(PATIENCE, waiting).await.is_err() {
+    let lines = u32::try_from(request.listed.len()).unwrap_or(u32::MAX);
+    let patience = PATIENCE + PATIENCE_PER_LINE * lines;
+    if tokio::time::timeout(patience, waiting).await.is_err() {
         let _withdrawn = tokio::fs::remove_file(&asked).await;
         return Err(FinishError::Refused(format!(
             "the coordinator in {shown} did not answer in {} s: start all coordinators, and repeat the command",
-            PATIENCE.as_secs()
+            patience.as_secs()
         )));
     }
     let answer: Result<_, String> = take(&answered).await.map_err(FinishError::at(&answered))?;
@@ -117,7 +121,7 @@ pub async fn finish_restore(
 }
 
 /// Answers the operator's request, if there is one and the cluster can record it.
-pub(super) async fn answer(coordinator: &Coordinator, folder: &Path, hold: &Hold) {
+pub(super) async fn answer(coordinator: &Coordinator, desk: &Desk, folder: &Path, hold: &Hold) {
     let (asked, answered) = (folder.join(REQUEST), folder.join(ANSWER));
     if !tokio::fs::try_exists(&asked).await.unwrap_or(false)
         || coordinator.caught_up().await.is_err()
@@ -126,7 +130,7 @@ pub(super) async fn answer(coordinator: &Coordinator, folder: &Path, hold: &Hold
         return;
     }
     let answer = match take(&asked).await {
-        Ok(request) => carry_out(coordinator, hold, request).await,
+        Ok(request) => carry_out(coordinator, desk, hold, request).await,
         Err(error) => Err(format!("the coordinator cannot read {REQUEST}: {error}")),
     };
     if let Ok(Err(error)) = tokio::task::spawn_blocking(move || write(&answered, &answer)).await {
@@ -136,6 +140,7 @@ pub(super) async fn answer(coordinator: &Coordinator, folder: &Path, hold: &Hold
 
 async fn carry_out(
     coordinator: &Coordinator,
+    desk: &Desk,
     hold: &Hold,
     request: FinishRequest,
 ) -> Result<RestoreReport, String> {
@@ -146,11 +151,13 @@ async fn carry_out(
         ));
     }
     let failed = |why| format!("the restore is not finished, so repeat the command: {why}");
-    let (known, mut revoked) = (coordinator.read(RevokedId::all_in), Vec::new());
-    for id in (&request.typed | &request.listed).difference(&known) {
-        if let Some(act) = act_of(id) {
-            coordinator.enact(act, ACTOR).await.map_err(failed)?;
-            revoked.push(id.to_string());
+    let mut all = request.listed;
+    all.extend(request.typed.into_iter().map(Withdrawal::Revoked));
+    let (repeater, mut revoked) = (Repeater::new(coordinator, desk, &all)?, Vec::new());
+    for withdrawal in &all {
+        let repeated = repeater.repeat(withdrawal).await;
+        if repeated.map_err(|why| failed(format!("{withdrawal}: {why}")))? {
+            revoked.push(withdrawal.to_string());
         }
     }
     let since = hold.since();

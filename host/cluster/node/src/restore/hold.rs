@@ -78,6 +78,13 @@ impl Hold {
         is_on.then_some(self.restored_at)
     }
 
+    /// Waits until no restore is unfinished.
+    pub(crate) async fn ended(&self) {
+        while self.since().is_some() {
+            tokio::time::sleep(super::LOOK_EVERY).await;
+        }
+    }
+
     /// Removes the mark, once the ledger says that the restore is finished.
     pub(super) async fn end_if_finished(&self, coordinator: &Coordinator) {
         let is_finished = |at| coordinator.read(|state| state.has_finished_restore(at));

@@ -11,6 +11,7 @@
 //! server connection.
 
 mod claim;
+mod connections;
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,21 +20,21 @@ use std::sync::{Arc, LazyLock};
 use async_trait::async_trait;
 use aureole_ledger::{ArchiveMark, TaskId};
 use recloser::{AsyncRecloser, Recloser};
-use sqlx::pool::PoolConnection;
-use sqlx::postgres::{PgArguments, PgConnectOptions, PgPool, PgPoolOptions, PgRow};
+use sqlx::postgres::{PgArguments, PgConnectOptions, PgRow};
 use sqlx::query::Query;
-use sqlx::{AssertSqlSafe, Connection as _, Executor as _, Postgres, Row as _};
-use tokio::sync::{Mutex, Semaphore};
+use sqlx::{AssertSqlSafe, Connection as _, Postgres, Row as _};
+use tokio::sync::Mutex;
 use tokio::time::timeout;
 
+use self::connections::Connections;
 use super::rows::{self, COLUMNS, stored_text, stored_time};
 use super::{
     ActFilter, Archive, ArchiveClaim, ArchiveError, ArchivePlace, ArchivedAct, ArchivedTask,
-    Cursor, DigestPage, Expiry, Page, PostgresConfig, TaskFilter, schema,
+    Cursor, DigestPage, Expiry, Page, PostgresConfig, TaskFilter, pages, schema,
 };
 use crate::limits::{
-    POSTGRES_BREAKER_CALLS, POSTGRES_BREAKER_WAIT, POSTGRES_CONNECT_PATIENCE, POSTGRES_CONNECTIONS,
-    POSTGRES_PATIENCE,
+    POSTGRES_BREAKER_CALLS, POSTGRES_BREAKER_WAIT, POSTGRES_CONNECTIONS, POSTGRES_PATIENCE,
+    SCAN_CONNECTIONS,
 };
 
 /// How every transaction begins.
@@ -52,9 +53,9 @@ static BEGIN: LazyLock<String> = LazyLock::new(|| {
 #[derive(Clone)]
 pub struct PostgresArchive {
     place: ArchivePlace,
-    pool: PgPool,
-    /// One permit for each call that may wait for the pool.
-    acquiring: Arc<Semaphore>,
+    connections: Connections,
+    /// Lists have their own, so that a task's lookup never waits behind them.
+    scans: Connections,
     breaker: AsyncRecloser,
     /// Whether this process has seen the schema to be its own.
     prepared: Arc<AtomicBool>,
@@ -87,29 +88,6 @@ impl PostgresArchive {
     }
 
     fn lazy(config: &PostgresConfig) -> Result<Self, ArchiveError> {
-        let pool = PgPoolOptions::new()
-            .max_connections(POSTGRES_CONNECTIONS)
-            .acquire_timeout(POSTGRES_CONNECT_PATIENCE)
-            // A connection may have died since; asking costs a round trip and saves an error.
-            .test_before_acquire(false)
-            .before_acquire(|connection, _| {
-                Box::pin(async move {
-                    let answer = timeout(POSTGRES_PATIENCE, connection.ping()).await;
-                    answer.map_err(std::io::Error::from)?.map(|()| true)
-                })
-            })
-            // The pool also tests returned connections, and waits as long as TCP does: a quarter of
-            // an hour if the server has lost power. Meanwhile the connection's slot is blocked.
-            .after_release(|connection, _| {
-                Box::pin(async move {
-                    let asked = connection.fetch_one("SHOW transaction_read_only");
-                    match timeout(POSTGRES_PATIENCE, asked).await {
-                        Ok(row) => Ok(row?.try_get::<String, _>(0)? == "off"),
-                        Err(_) => Err(sqlx::Error::Io(std::io::ErrorKind::TimedOut.into())),
-                    }
-                })
-            })
-            .connect_lazy_with(options(config)?);
         let breaker = Recloser::custom()
             .error_rate(0.5)
             .closed_len(POSTGRES_BREAKER_CALLS)
@@ -118,8 +96,8 @@ impl PostgresArchive {
             .build();
         Ok(Self {
             place: ArchivePlace::Postgres(config.clone()),
-            pool,
-            acquiring: Arc::new(Semaphore::new(POSTGRES_CONNECTIONS as usize)),
+            connections: Connections::new(config, POSTGRES_CONNECTIONS)?,
+            scans: Connections::new(config, SCAN_CONNECTIONS)?,
             breaker: breaker.into(),
             prepared: Arc::default(),
             preparing: Arc::default(),
@@ -149,27 +127,23 @@ impl PostgresArchive {
         }
     }
 
-    /// Takes a connection from the pool. An attempt continues when its caller gives up. Otherwise each
-    /// waiting caller would start another one, and each DNS lookup that hangs would block a thread.
-    async fn connection(&self) -> Result<PoolConnection<Postgres>, sqlx::Error> {
-        let permit = Arc::clone(&self.acquiring).acquire_owned().await;
-        let pool = self.pool.clone();
-        let attempt = tokio::spawn(async move {
-            let connection = pool.acquire().await;
-            drop(permit);
-            connection
-        });
-        attempt.await.unwrap_or(Err(sqlx::Error::WorkerCrashed))
-    }
-
     /// Does a statement, and returns its rows.
     async fn rows(
         &self,
         action: &'static str,
         statement: Query<'_, Postgres, PgArguments>,
     ) -> Result<Vec<PgRow>, ArchiveError> {
+        self.rows_on(&self.connections, action, statement).await
+    }
+
+    async fn rows_on(
+        &self,
+        connections: &Connections,
+        action: &'static str,
+        statement: Query<'_, Postgres, PgArguments>,
+    ) -> Result<Vec<PgRow>, ArchiveError> {
         let work = async {
-            let mut connection = self.connection().await?;
+            let mut connection = connections.take().await?;
             let mut transaction = connection.begin_with(AssertSqlSafe(BEGIN.as_str())).await?;
             let rows = statement.fetch_all(&mut *transaction).await?;
             transaction.commit().await.map(|()| rows)
@@ -184,7 +158,7 @@ impl PostgresArchive {
         statement: Query<'_, Postgres, PgArguments>,
     ) -> Result<u64, ArchiveError> {
         let work = async {
-            let mut connection = self.connection().await?;
+            let mut connection = self.connections.take().await?;
             let mut transaction = connection.begin_with(AssertSqlSafe(BEGIN.as_str())).await?;
             let done = statement.execute(&mut *transaction).await?;
             transaction.commit().await.map(|()| done.rows_affected())
@@ -279,23 +253,34 @@ impl Archive for PostgresArchive {
     }
 
     async fn list(&self, filter: &TaskFilter) -> Result<Page, ArchiveError> {
-        let mut query = rows::page_query::<Postgres>(filter)?;
-        let found = self.rows("list tasks", query.build()).await?;
-        rows::page(&found, filter)
+        let mut query = pages::bound_query::<Postgres>(filter)?;
+        let found = self
+            .rows_on(&self.scans, "list tasks", query.build())
+            .await?;
+        let last = found.first().map(sqlx::FromRow::from_row).transpose();
+        let action = "list tasks";
+        let bound =
+            rows::read_bound(last.map_err(|source| ArchiveError::Query { action, source })?)?;
+        let mut query = pages::page_query::<Postgres>(filter, bound)?;
+        let found = self.rows_on(&self.scans, action, query.build()).await?;
+        rows::page(&found, filter, bound)
     }
 
     async fn expire(&self, expiry: &Expiry, limit: u32) -> Result<u64, ArchiveError> {
-        let mut query = rows::expire_query::<Postgres>("WITH removed AS (", expiry, limit)?;
-        query.push(
-            " RETURNING id), unlabelled AS (DELETE FROM task_labels WHERE task IN (SELECT id FROM removed)) \
-             SELECT id FROM removed",
-        );
+        let start = "WITH removed AS (DELETE FROM tasks WHERE id IN (";
+        let end = ") RETURNING id), unlabelled AS (DELETE FROM task_labels WHERE task IN (SELECT id FROM removed)) \
+             SELECT id FROM removed";
+        let mut query = rows::expired_query::<Postgres>([start, "", end], expiry, limit)?;
         Ok(self.rows("remove tasks", query.build()).await?.len() as u64)
     }
 
     async fn digests(&self, after: Option<Cursor>) -> Result<DigestPage, ArchiveError> {
-        let mut query = rows::page_query::<Postgres>(&rows::digest_filter(after))?;
-        rows::digest_page(&self.rows("list its digests", query.build()).await?)
+        let mut query = pages::page_query::<Postgres>(&rows::digest_filter(after), None)?;
+        rows::digest_page(
+            &self
+                .rows_on(&self.scans, "list its digests", query.build())
+                .await?,
+        )
     }
 
     async fn put_acts(&self, acts: &[ArchivedAct]) -> Result<(), ArchiveError> {
@@ -322,7 +307,9 @@ impl Archive for PostgresArchive {
 
     async fn acts(&self, filter: &ActFilter) -> Result<Vec<ArchivedAct>, ArchiveError> {
         let mut query = rows::acts_query::<Postgres>(filter);
-        let found = self.rows("list administrative acts", query.build()).await?;
+        let found = self
+            .rows_on(&self.scans, "list administrative acts", query.build())
+            .await?;
         found.iter().map(rows::read_act).collect()
     }
 
@@ -376,7 +363,8 @@ impl Archive for PostgresArchive {
 
     async fn close(&self) {
         // Connections to a server that does not answer are not waited for.
-        if timeout(POSTGRES_PATIENCE, self.pool.close()).await.is_err() {
+        let closed = futures::future::join(self.connections.close(), self.scans.close());
+        if timeout(POSTGRES_PATIENCE, closed).await.is_err() {
             tracing::warn!("the archive's connections were not closed in time");
         }
     }

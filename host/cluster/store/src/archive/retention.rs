@@ -3,10 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+
+use super::ArchivedTask;
+
 /// How long finished tasks are kept after their end. What no entry names is kept for ever.
 ///
 /// A tenant's entry counts before that of a state, and both before `keep`.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Retention {
     /// Every task.
     pub keep: Option<Duration>,
@@ -17,7 +21,7 @@ pub struct Retention {
 }
 
 /// Tasks that are past their time; all conditions hold together.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Expiry {
     /// Those that ended before, milliseconds since 1970.
     pub finished_before_ms: u64,
@@ -29,6 +33,18 @@ pub struct Expiry {
     pub other_tenants: Vec<String>,
     /// Those that ended in none of these states.
     pub other_states: Vec<String>,
+}
+
+// === impl Expiry ===
+
+impl Expiry {
+    pub(super) fn covers(&self, task: &ArchivedTask) -> bool {
+        task.finished_at_ms < self.finished_before_ms
+            && self.tenant.iter().all(|tenant| *tenant == task.tenant)
+            && self.state.iter().all(|state| *state == task.state)
+            && !self.other_tenants.contains(&task.tenant)
+            && !self.other_states.contains(&task.state)
+    }
 }
 
 // === impl Retention ===

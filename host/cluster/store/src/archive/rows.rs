@@ -16,72 +16,10 @@ use crate::limits::ARCHIVE_PAGE_MAX;
 pub(super) const COLUMNS: &str = "id, tenant, kind, plugin, circuit, state, code, \
                                   submitted_at_ms, finished_at_ms, document";
 
-/// Builds the statement of a page: one row more than asked for, which tells whether there is a next
-/// page.
-pub(super) fn page_query<DB>(filter: &TaskFilter) -> Result<QueryBuilder<DB>, ArchiveError>
-where
-    DB: Database,
-    String: for<'q> Encode<'q, DB> + Type<DB>,
-    i64: for<'q> Encode<'q, DB> + Type<DB>,
-{
-    let mut query = QueryBuilder::<DB>::new("SELECT ");
-    query.push(COLUMNS);
-    // With a label, the page is found in the indexes of `task_labels`. CROSS JOIN makes SQLite begin there.
-    let [tenant, submitted, id] = match &filter.label {
-        Some(label) => {
-            query.push(" FROM task_labels CROSS JOIN tasks WHERE id = task AND label = ");
-            query.push_bind(stored_text(label.as_str()));
-            ["owner", "at_ms", "task"]
-        }
-        None => {
-            query.push(" FROM tasks WHERE TRUE");
-            ["tenant", "submitted_at_ms", "id"]
-        }
-    };
-    for (column, value) in [
-        (tenant, &filter.tenant),
-        ("kind", &filter.kind),
-        ("state", &filter.state),
-        ("plugin", &filter.plugin),
-        ("circuit", &filter.circuit),
-        ("code", &filter.code),
-    ] {
-        if let Some(value) = value {
-            query.push(format_args!(" AND {column} = "));
-            query.push_bind(value.clone());
-        }
-    }
-    for (comparison, time) in [(">=", filter.since_ms), ("<", filter.until_ms)] {
-        if let Some(time) = time {
-            query.push(format_args!(" AND {submitted} {comparison} "));
-            query.push_bind(stored_time(time)?);
-        }
-    }
-    // The condition and the order name the columns of one index.
-    let (time, past, direction) = match filter.order {
-        Order::Newest => (submitted, "<", " DESC"),
-        Order::Oldest => (submitted, ">", ""),
-        Order::Ended => ("finished_at_ms", "<", " DESC"),
-    };
-    if let Some(after) = &filter.after {
-        query
-            .push(format_args!(" AND ({time}, {id}) {past} ("))
-            .push_bind(stored_time(after.at_ms)?)
-            .push(", ")
-            .push_bind(after.id.to_string())
-            .push(")");
-    }
-    query
-        .push(format_args!(
-            " ORDER BY {time}{direction}, {id}{direction} LIMIT "
-        ))
-        .push_bind(i64::from(page_limit(filter)) + 1);
-    Ok(query)
-}
-
-/// Builds the statement that removes what is past its time, behind the text `start`.
-pub(super) fn expire_query<DB>(
-    start: &'static str,
+/// Builds the statement that selects the ids of the tasks that are past their time, between two texts. `condition`
+/// narrows it further.
+pub(super) fn expired_query<DB>(
+    [start, condition, end]: [&str; 3],
     expiry: &Expiry,
     limit: u32,
 ) -> Result<QueryBuilder<DB>, ArchiveError>
@@ -91,7 +29,7 @@ where
     i64: for<'q> Encode<'q, DB> + Type<DB>,
 {
     let mut query = QueryBuilder::<DB>::new(start);
-    query.push("DELETE FROM tasks WHERE id IN (SELECT id FROM tasks WHERE finished_at_ms < ");
+    query.push("SELECT id FROM tasks WHERE finished_at_ms < ");
     query.push_bind(stored_time(expiry.finished_before_ms)?);
     for (condition, value) in [
         (" AND tenant = ", &expiry.tenant),
@@ -116,9 +54,10 @@ where
         query.push(")");
     }
     query
+        .push(condition)
         .push(" ORDER BY finished_at_ms LIMIT ")
         .push_bind(i64::from(limit))
-        .push(")");
+        .push(end);
     Ok(query)
 }
 
@@ -163,8 +102,12 @@ where
     })
 }
 
-/// Makes a page of its rows and the one after them.
-pub(super) fn page<R>(rows: &[R], filter: &TaskFilter) -> Result<Page, ArchiveError>
+/// Makes a page of its rows and the one after them. `bound` is the last row that the query could visit.
+pub(super) fn page<R>(
+    rows: &[R],
+    filter: &TaskFilter,
+    bound: Option<Cursor>,
+) -> Result<Page, ArchiveError>
 where
     R: Row,
     for<'c> &'c str: ColumnIndex<R>,
@@ -182,7 +125,20 @@ where
         },
         id: task.id,
     });
-    Ok(Page { tasks, next })
+    Ok(Page {
+        tasks,
+        next: next.or(bound),
+    })
+}
+
+/// Reads the answer to [`super::pages::bound_query`].
+pub(super) fn read_bound(row: Option<(i64, String)>) -> Result<Option<Cursor>, ArchiveError> {
+    let read = |(at_ms, id): (i64, String)| {
+        let cursor = u64::try_from(at_ms).ok().zip(id.parse().ok());
+        let cursor = cursor.map(|(at_ms, id)| Cursor { at_ms, id });
+        cursor.ok_or(ArchiveError::BadRow { id, column: "id" })
+    };
+    row.map(read).transpose()
 }
 
 /// Reads a row.
@@ -311,7 +267,7 @@ pub(super) fn stored_time(ms: u64) -> Result<i64, ArchiveError> {
     i64::try_from(ms).map_err(|_| ArchiveError::BadTime { ms })
 }
 
-fn page_limit(filter: &TaskFilter) -> u32 {
+pub(super) fn page_limit(filter: &TaskFilter) -> u32 {
     filter.limit.clamp(1, ARCHIVE_PAGE_MAX)
 }
 

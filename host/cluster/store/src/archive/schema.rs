@@ -45,6 +45,9 @@ const SQLITE_FILES: &[File] = &[
     (8, "labels", text!("sqlite/0008_labels.sql")),
 ];
 
+/// Makes the tables that have no step.
+pub(super) const SQLITE_COPIES: &str = text!("sqlite_copies.sql");
+
 const POSTGRES_FILES: &[File] = &[
     (1, "tasks", text!("postgres/0001_tasks.sql")),
     (2, "acts", text!("postgres/0002_acts.sql")),
@@ -58,6 +61,7 @@ struct FoundSchema {
     steps: Vec<AppliedStep>,
     /// That table has no step, so that earlier builds still open the database.
     has_labels: bool,
+    encoding: String,
 }
 
 /// One numbered change of a database's schema.
@@ -157,7 +161,11 @@ async fn connect_postgres(
         let connected = super::postgres::options(config)?.connect().await;
         let mut connection = connected.map_err(|source| open(place, source))?;
         match schema_in(&mut connection).await {
-            Ok(found) => Ok((connection, found)),
+            // `SQL_ASCII` stores any bytes as they come.
+            Ok(found) if ["UTF8", "SQL_ASCII"].contains(&&*found.encoding) => {
+                Ok((connection, found))
+            }
+            Ok(FoundSchema { encoding, .. }) => Err(ArchiveError::Encoding { encoding }),
             Err(source) => Err(ArchiveError::Query { action, source }),
         }
     };
@@ -200,8 +208,14 @@ async fn schema_in(connection: &mut sqlx::PgConnection) -> Result<FoundSchema, s
     };
     let labels = sqlx::query_scalar("SELECT to_regclass('task_labels') IS NOT NULL");
     let has_labels: bool = labels.fetch_one(&mut *transaction).await?;
+    let encoding = sqlx::query_scalar("SELECT current_setting('server_encoding')");
+    let encoding = encoding.fetch_one(&mut *transaction).await?;
     transaction.commit().await?;
-    Ok(FoundSchema { steps, has_labels })
+    Ok(FoundSchema {
+        steps,
+        has_labels,
+        encoding,
+    })
 }
 
 /// Whether the database was lost under a migration.

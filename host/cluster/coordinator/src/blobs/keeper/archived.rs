@@ -15,8 +15,8 @@ use aureole_store::Cursor;
 use futures::{StreamExt as _, stream};
 use tokio::time::{Instant, sleep};
 
-use super::Shared;
 use super::pull::{PullOutcome, absent};
+use super::{Count, Shared};
 use crate::blobs::collect::RootsError;
 use crate::blobs::limits::{ARCHIVE_OVERLAP_MS, ARCHIVE_PULLS_AT_ONCE, ARCHIVE_SHARE};
 
@@ -126,11 +126,14 @@ impl Checker {
         );
         // A cluster of level 0 archives tasks without marks.
         let has_grown = mark.is_none() || mark != self.mark;
-        let is_due = has_grown || upkeep.archive_unchecked || upkeep.archived > 0;
+        let is_due = has_grown
+            || upkeep.archive_unchecked
+            || upkeep.archived > 0
+            || shared.is_count_due(&upkeep);
         if !(is_due || Instant::now() >= self.audit_at) || !shared.has_caught_up().await {
             return;
         }
-        let doubts = shared.doubts.load(Ordering::SeqCst);
+        let (doubts, ledger_count) = (shared.doubts.load(Ordering::SeqCst), upkeep.ledger_count);
         let (mark, next) = shared.coordinator.read(position);
         let is_audit = Instant::now() >= self.audit_at || !continues(self.mark, mark);
         let found = match self.check(if is_audit { 0 } else { self.since }).await {
@@ -146,6 +149,10 @@ impl Checker {
         shared.upkeep.send_modify(|upkeep| {
             (upkeep.archived, upkeep.archived_lost) = (found.missing, found.lost);
             upkeep.archive_unchecked = shared.doubts.load(Ordering::SeqCst) != doubts;
+            upkeep.whole_count = ledger_count.map(|count| Count {
+                unfetched: count.unfetched + found.missing - found.lost,
+                ..count
+            });
         });
         (self.mark, self.failing) = (mark, false);
         self.since = found.oldest.map_or(next, |oldest| oldest.min(next));

@@ -9,7 +9,7 @@ use aureole_store::{BlobStore, DepotError};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-use super::Shared;
+use super::{Count, Shared};
 use crate::blobs::keys::InputStatus;
 use crate::blobs::limits::{CAUGHT_UP_PATIENCE, CAUGHT_UP_PAUSE, REPAIR_REST_MAX, REPAIR_SHARE};
 use crate::blobs::references::references;
@@ -66,10 +66,21 @@ impl Shared {
     async fn repair(&self) -> Duration {
         let caught_up = self.has_caught_up().await;
         let begun = Instant::now();
+        let as_of = self.coordinator.standing().applied.unwrap_or(0);
         self.repair_blobs().await;
-        self.repair_keys().await;
+        let blobs = *self.upkeep.borrow();
+        let unfetched = blobs.missing.saturating_sub(blobs.missing_lost) + self.repair_keys().await;
         if caught_up {
-            self.upkeep.send_modify(|upkeep| upkeep.rounds += 1);
+            self.upkeep.send_modify(|upkeep| {
+                upkeep.rounds += 1;
+                upkeep.ledger_count = Some(Count { as_of, unfetched });
+                if !self.has_archive {
+                    upkeep.whole_count = upkeep.ledger_count;
+                }
+            });
+            if self.is_count_due(&self.upkeep.borrow()) {
+                self.archive_due.notify_one();
+            }
         }
         begun.elapsed()
     }
@@ -108,7 +119,8 @@ impl Shared {
                     "the stored blobs cannot be checked"
                 );
                 // The content of the disk is unknown, so all blobs count as missing.
-                self.upkeep.send_modify(|upkeep| upkeep.missing = all);
+                self.upkeep
+                    .send_modify(|upkeep| (upkeep.missing, upkeep.missing_lost) = (all, 0));
                 return;
             }
         };
@@ -158,8 +170,8 @@ impl Shared {
     }
 
     /// Fetches missing keys of live tasks. A majority stored each key, but a member may have lost
-    /// its copy since.
-    async fn repair_keys(&self) {
+    /// its copy since. Returns how many could not be fetched, although another member may have them.
+    async fn repair_keys(&self) -> u64 {
         let have = self.keys.all().await;
         let live: BTreeMap<TaskId, Digest> = self.coordinator.read(|state| {
             let live = state.tasks().filter(|task| !task.is_finished());
@@ -178,19 +190,20 @@ impl Shared {
                 );
                 let all = live.len() as u64;
                 self.upkeep.send_modify(|upkeep| upkeep.keys = all);
-                return;
+                return all;
             }
         };
-        let mut lacking = 0;
+        let (mut lacking, mut unfetched) = (0, 0);
         for (task, input) in live {
             if have.contains(&(task, input)) {
                 continue;
             }
-            match self.keys.find(task, input).await {
+            let found = self.keys.find(task, input).await;
+            match &found {
                 Ok(Some(_)) => continue,
                 Ok(None) => tracing::debug!(%task, "no member has the key of an input"),
                 Err(error) => {
-                    tracing::warn!(%task, error = &error as &dyn std::error::Error,
+                    tracing::warn!(%task, error = error as &dyn std::error::Error,
                         "a missing input key could not be fetched from another member");
                 }
             }
@@ -199,8 +212,10 @@ impl Shared {
                 .coordinator
                 .read(|state| InputStatus::of(state, task, &input));
             lacking += u64::from(status == InputStatus::Live);
+            unfetched += u64::from(status == InputStatus::Live && found.is_err());
         }
         self.upkeep.send_modify(|upkeep| upkeep.keys = lacking);
+        unfetched
     }
 
     async fn pull_named(&self, digest: Digest) {

@@ -19,7 +19,7 @@ pub(super) fn of_kind(operation: &Operation) -> Vec<Code> {
         codes.extend([access::CONCURRENCY, access::UNKNOWN_KEYS]);
         // Tokens need the keys of their issuer.
         codes.push(access::ISSUER_AWAY);
-        codes.extend([node::NO_LEADER, node::UPGRADING]);
+        codes.extend([node::NO_LEADER, node::SLOW, node::UPGRADING]);
     }
     let has = |location| operation.parameters.iter().any(|p| p.location == location);
     if has("path") {

@@ -233,7 +233,7 @@ fn erase() -> Operation {
             "Erases a finished task",
             "Removes the task's proof, public inputs, receipt, labels and webhook events for good. \
              Its id, state and times remain, and so do the log of proofs and the bill. Erasing it \
-             again is allowed.",
+             again is allowed. It needs the role author, or the credential that made the task.",
         )
         .with(parameters::task())
         .answers::<Task>(200, &[], "What remains of the task.")

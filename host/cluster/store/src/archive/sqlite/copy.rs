@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use sqlx::Row as _;
 use tokio::time::{Instant, timeout_at};
 
-use super::{SqliteArchive, failed, insert_task};
+use super::{RecordedExpiry, SqliteArchive};
 use crate::archive::rows::{self, COLUMNS, stored_time};
 use crate::archive::{Archive as _, ArchiveError, ArchivedAct, ArchivedTask};
 
@@ -39,6 +39,9 @@ pub struct CopyPage {
     pub acts: Vec<ArchivedAct>,
     /// Tasks, each after the number of its batch.
     pub tasks: Vec<(i64, ArchivedTask)>,
+    /// All of the source's expiries. A member of 0.2.0 sends none.
+    #[serde(default)]
+    pub expiries: Vec<RecordedExpiry>,
     /// Where the next page starts; `None` at the end.
     pub next: Option<CopyPosition>,
 }
@@ -56,9 +59,9 @@ impl SqliteArchive {
             return Ok(CopyPosition::default());
         }
         let act = sqlx::query_scalar("SELECT coalesce(max(number), 0) FROM acts")
-            .fetch_one(&self.pool)
+            .fetch_one(&mut *self.connection().await?)
             .await
-            .map_err(|source| failed("find its newest act", source))?;
+            .map_err(self.failed("find its newest act"))?;
         let task = (stored_time(own.through.saturating_add(1))?, String::new());
         Ok(CopyPosition { act, task })
     }
@@ -68,16 +71,18 @@ impl SqliteArchive {
     /// # Errors
     /// [`ArchiveError`]: the file cannot be read, or has a damaged row.
     pub async fn read_page(&self, mut at: CopyPosition) -> Result<CopyPage, ArchiveError> {
-        let failed = |source| failed("read a page for a copy", source);
+        let failed = self.failed("read a page for a copy");
         // Before the rows, which may have grown by then.
-        let mark = self.mark().await?;
+        let (mark, expiries) = (self.mark().await?, self.expiries().await?);
+        let (noted, mut connection) = (|error| self.noted(error), self.connection().await?);
         let statement = format!(
             "SELECT number, tenant, document FROM acts WHERE number > ? \
              ORDER BY number LIMIT {PAGE_ROWS}"
         );
         let found = sqlx::query(sqlx::AssertSqlSafe(statement)).bind(at.act);
-        let found = found.fetch_all(&self.pool).await.map_err(failed)?;
-        let acts: Vec<_> = found.iter().map(rows::read_act).collect::<Result<_, _>>()?;
+        let found = found.fetch_all(&mut *connection).await.map_err(failed)?;
+        let acts: Result<Vec<_>, _> = found.iter().map(rows::read_act).collect();
+        let acts = acts.map_err(noted)?;
         if let Some(last) = acts.last() {
             at.act = stored_time(last.number)?;
         }
@@ -88,12 +93,15 @@ impl SqliteArchive {
         let mut found = sqlx::query(sqlx::AssertSqlSafe(statement))
             .bind(at.task.0)
             .bind(at.task.1.clone())
-            .fetch(&self.pool);
+            .fetch(&mut *connection);
         let (mut tasks, mut bytes) = (Vec::new(), 0);
         while bytes < PAGE_BYTES
             && let Some(row) = found.try_next().await.map_err(failed)?
         {
-            let (batch, task) = (row.try_get("batch").map_err(failed)?, rows::read(&row)?);
+            let (batch, task) = (
+                row.try_get("batch").map_err(failed)?,
+                rows::read(&row).map_err(noted)?,
+            );
             bytes += row.try_get::<&str, _>("document").map_err(failed)?.len();
             at.task = (batch, task.id.to_string());
             tasks.push((batch, task));
@@ -103,6 +111,7 @@ impl SqliteArchive {
             mark,
             acts,
             tasks,
+            expiries,
             next: is_full.then_some(at),
         })
     }
@@ -112,17 +121,43 @@ impl SqliteArchive {
     /// # Errors
     /// [`ArchiveError`]: the file cannot be written.
     pub async fn store_page(&self, page: &CopyPage) -> Result<(), ArchiveError> {
-        let failed = |source| failed("store a page of another copy", source);
+        self.merge_expiries(&page.expiries).await?;
         self.put_acts(&page.acts).await?;
-        let mut transaction = self.pool.begin().await.map_err(failed)?;
-        for (batch, task) in &page.tasks {
-            insert_task(&mut transaction, task, Some(*batch)).await?;
-        }
-        transaction.commit().await.map_err(failed)?;
-        if page.tasks.iter().any(|(_, task)| task.is_erased()) {
-            self.empty_wal().await;
-        }
-        Ok(())
+        // The source may not have removed its expired tasks yet.
+        let expiries = self.expiries().await?;
+        let kept = page
+            .tasks
+            .iter()
+            .filter(|(batch, task)| !expiries.iter().any(|expiry| expiry.covers(*batch, task)));
+        let kept = Vec::from_iter(kept.map(|(batch, task)| (Some(*batch), task)));
+        self.write_tasks(&kept, false).await
+    }
+
+    /// Notes where a transfer towards a mark goes on, or with `None` that it has ended.
+    ///
+    /// # Errors
+    /// [`ArchiveError`]: the file cannot be written.
+    pub async fn note_transfer(
+        &self,
+        transfer: Option<(ArchiveMark, &CopyPosition)>,
+    ) -> Result<(), ArchiveError> {
+        let _writing = self.0.writing.lock().await;
+        let noted = sqlx::query("REPLACE INTO transfer VALUES (1, ?)");
+        let noted = noted.bind(serde_json::json!(transfer).to_string());
+        let noted = noted.execute(&mut *self.connection().await?).await;
+        noted.map(drop).map_err(self.failed("note a transfer"))
+    }
+
+    /// Returns the mark and the position of a transfer that was interrupted.
+    ///
+    /// # Errors
+    /// [`ArchiveError`]: the file cannot be read.
+    pub async fn transfer(&self) -> Result<Option<(ArchiveMark, CopyPosition)>, ArchiveError> {
+        let noted: Option<String> = sqlx::query_scalar("SELECT position FROM transfer")
+            .fetch_optional(&mut *self.connection().await?)
+            .await
+            .map_err(self.failed("read its transfer"))?;
+        Ok(noted.and_then(|noted| serde_json::from_str(&noted).ok()))
     }
 
     /// Makes this file a copy that has reached `mark`. Within one archive the mark never falls.
@@ -130,18 +165,19 @@ impl SqliteArchive {
     /// # Errors
     /// [`ArchiveError`]: the file cannot be written.
     pub async fn take_mark(&self, mark: ArchiveMark) -> Result<(), ArchiveError> {
+        let _writing = self.0.writing.lock().await;
         sqlx::query("UPDATE identity SET id = ?1, through = ?2 WHERE id != ?1 OR through < ?2")
             .bind(mark.archive.to_string())
             .bind(stored_time(mark.through)?)
-            .execute(&self.pool)
+            .execute(&mut *self.connection().await?)
             .await
-            .map_err(|source| failed("update its identity", source))?;
-        self.raised.notify_waiters();
+            .map_err(self.failed("update its identity"))?;
+        self.0.raised.notify_waiters();
         Ok(())
     }
 
-    /// Says whether this file has reached `mark`. If not, it first wakes [`Self::wanted`] and waits
-    /// for at most `patience`.
+    /// Says whether this file has reached `mark`, and has no fault. If not, it first wakes
+    /// [`Self::wanted`] and waits for at most `patience`.
     ///
     /// # Errors
     /// [`ArchiveError`]: the file cannot be read.
@@ -152,20 +188,20 @@ impl SqliteArchive {
     ) -> Result<bool, ArchiveError> {
         let deadline = Instant::now() + patience;
         loop {
-            let raised = self.raised.notified();
-            if self.mark().await?.includes(mark) {
+            let raised = self.0.raised.notified();
+            if self.fault().is_none() && self.mark().await?.includes(mark) {
                 return Ok(true);
             }
-            self.wanted.notify_one();
+            self.0.wanted.notify_one();
             if timeout_at(deadline, raised).await.is_err() {
                 return Ok(false);
             }
         }
     }
 
-    /// Waits until a caller of [`Self::reaches`] needs more than this file has.
+    /// Waits until a caller of [`Self::reaches`] needs more than this file has, or the file has a new fault.
     pub async fn wanted(&self) {
-        self.wanted.notified().await;
+        self.0.wanted.notified().await;
     }
 }
 
