@@ -342,7 +342,10 @@ impl Server {
     }
 
     /// From its next start on it waits to be added to the group. Returns its internal address.
-    pub(super) fn rejoins(&self) -> anyhow::Result<String> {
+    ///
+    /// # Errors
+    /// When it is no coordinator, or its configuration cannot be changed.
+    pub fn rejoins(&self) -> anyhow::Result<String> {
         let config = fs::read_to_string(self.config())?;
         let config: String = config.replace("founding = \"founders\"", "founding = \"join\"");
         fs::write(self.config(), config)?;

@@ -176,7 +176,7 @@ impl ReleasedData {
         archive: Option<&str>,
     ) -> anyhow::Result<()> {
         let mut script = script("backup.sh", archive);
-        script.arg(self.path().join("backup"));
+        script.arg("--with-inputs").arg(self.path().join("backup"));
         let folders = folders.iter();
         run(script.args(folders.map(|(name, folder)| format!("{name}={}", folder.display()))))
     }

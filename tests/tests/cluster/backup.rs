@@ -47,7 +47,11 @@ async fn a_copy_of_a_running_cluster_brings_back_all_that_it_had() -> anyhow::Re
         others.goes_on(25).await?;
 
         let backup = cluster.folder().join("backup").display().to_string();
-        let mut arguments = vec!["--running".to_owned(), backup.clone()];
+        let mut arguments = vec![
+            "--running".to_owned(),
+            "--with-inputs".to_owned(),
+            backup.clone(),
+        ];
         for name in cluster.coordinators() {
             let folder = cluster.server(&name)?.data_dir();
             arguments.push(format!("{name}={}", folder.display()));

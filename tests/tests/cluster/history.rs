@@ -15,13 +15,13 @@ use crate::aged::{Proofs, collect, has_all, snapshot};
 use crate::story::rounds;
 
 /// What a coordinator may take to end well.
-const END: Duration = Duration::from_secs(30);
+pub(crate) const END: Duration = Duration::from_secs(30);
 
 /// More audit entries than the ledger keeps.
 const ACTS: u32 = 520;
 
 /// Finished tasks leave the ledger at once, and it has room for only three.
-fn layout(more: &str) -> Layout {
+pub(crate) fn layout(more: &str) -> Layout {
     Layout {
         workers: 1,
         snapshot_entries: Some(20),
@@ -30,7 +30,10 @@ fn layout(more: &str) -> Layout {
     }
 }
 
-async fn prove(cluster: &Cluster, inputs: impl Iterator<Item = u64>) -> anyhow::Result<Proofs> {
+pub(crate) async fn prove(
+    cluster: &Cluster,
+    inputs: impl Iterator<Item = u64>,
+) -> anyhow::Result<Proofs> {
     let client = cluster.client(&cluster.leader().await?)?;
     let mut proofs = Proofs::new();
     for input in inputs.map(preimage_input) {
@@ -43,7 +46,7 @@ async fn prove(cluster: &Cluster, inputs: impl Iterator<Item = u64>) -> anyhow::
 }
 
 /// Waits until the ledger has forgotten every finished task.
-async fn archived(cluster: &Cluster) -> anyhow::Result<()> {
+pub(crate) async fn archived(cluster: &Cluster) -> anyhow::Result<()> {
     eventually("a ledger without finished tasks", || async {
         let health = cluster.client(&cluster.leader().await?)?.ready().await?;
         let mut details = health.checks.iter().filter_map(|it| it.detail.as_ref());
@@ -53,7 +56,7 @@ async fn archived(cluster: &Cluster) -> anyhow::Result<()> {
 }
 
 /// As the leader, this member serves and lists each proof.
-async fn serves(cluster: &Cluster, name: &str, proofs: &Proofs) -> anyhow::Result<()> {
+pub(crate) async fn serves(cluster: &Cluster, name: &str, proofs: &Proofs) -> anyhow::Result<()> {
     cluster.hand_over(name).await?;
     let client = cluster.client(name)?;
     let listed = client.tasks(&TaskQuery::default()).await?.tasks;
@@ -72,7 +75,7 @@ async fn has_first_act(cluster: &Cluster) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn labelled(holder: &str) -> anyhow::Result<TaskRequest> {
+pub(crate) fn labelled(holder: &str) -> anyhow::Result<TaskRequest> {
     Ok(TaskRequest {
         plugin: Some("preimage".parse()?),
         input: preimage_input(1),

@@ -22,8 +22,7 @@ fn script(name: &str, arguments: &[&OsStr]) -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn a_backup_without_inputs_has_the_key_of_none_and_their_tasks_fail_by_name()
--> anyhow::Result<()> {
+async fn a_backup_has_the_key_of_no_input_and_their_tasks_fail_by_name() -> anyhow::Result<()> {
     let Busy { mut node, .. } = Busy::proving("").await?;
     let client = node.client()?;
     let waiting = client.submit_to("preimage", &preimage_input(1)).await?;
@@ -32,10 +31,10 @@ async fn a_backup_without_inputs_has_the_key_of_none_and_their_tasks_fail_by_nam
     ensure!(keys()? > 0, "no key stands beside the input that waits");
     let folder = data.parent().context("the data stands in no folder")?;
     let backup = folder.join("backup");
-    let [running, without] = ["--running", "--without-inputs"].map(OsStr::new);
+    let running = OsStr::new("--running");
     script(
         "backup.sh",
-        &[running, without, backup.as_os_str(), data.as_os_str()],
+        &[running, backup.as_os_str(), data.as_os_str()],
     )?;
     node.kill()?;
     fs::remove_dir_all(&data)?;

@@ -94,6 +94,8 @@ async fn shows_nothing_of(client: &Client, whole: &Task) -> anyhow::Result<()> {
         code(client.bundle(id).await),
         code(client.receipt(id).await),
         code(client.submit_once("erased", &request(ODD)?).await),
+        // Another answer to a wrong guess would reveal the right one.
+        code(client.submit_once("erased", &request("a guess")?).await),
     ] {
         assert_eq!(refusal.as_deref(), Some("task.erased"));
     }
@@ -258,6 +260,79 @@ async fn an_erasure_reaches_postgres_and_hides_the_copies_in_redis() -> anyhow::
     shows_nothing_of(&client, &task).await?;
     has_rows("0").await?;
     shows_nothing_of(&client, &task).await
+}
+
+#[tokio::test]
+async fn only_an_author_or_the_tasks_own_key_erases_it_and_the_audit_log_says_who()
+-> anyhow::Result<()> {
+    let node = node_with("[archive]\nledger_tasks = 1\n".to_owned()).await?;
+    let (admin, folder) = (node.client()?, tempfile::tempdir()?);
+    let new_key = |role| {
+        let line = ["admin", "key", "new", "--tenant", "default", "--role", role];
+        let key = cli::aureole(Some(node.url()), folder.path(), line)?.text()?;
+        anyhow::Ok((
+            Client::new(node.url())?.with_key(key.trim()),
+            key[..20].to_owned(),
+        ))
+    };
+    let [(own, own_id), (other, _), (author, author_id)] = [
+        new_key("submitter")?,
+        new_key("submitter")?,
+        new_key("author")?,
+    ];
+    let mut tasks = Vec::new();
+    for value in ["archived", "for the author", "in the ledger"] {
+        tasks.push(node.done(&own.submit(&request(value)?).await?.id).await?.id);
+    }
+    eventually("the first tasks to leave the ledger", || async {
+        let checks = admin.ready().await?.checks;
+        let mut details = checks.iter().filter_map(|it| it.detail.as_ref());
+        Ok(details.any(|it| it.starts_with("1 finished")).then_some(()))
+    })
+    .await?;
+    for (task, (eraser, id)) in
+        tasks
+            .iter()
+            .zip([(&own, &own_id), (&author, &author_id), (&own, &own_id)])
+    {
+        assert_eq!(
+            code(other.erase(task).await).as_deref(),
+            Some("access.forbidden")
+        );
+        eraser.erase(task).await?;
+        let entry = admin.audit().await?.acts.remove(0);
+        assert_eq!(
+            (&*entry.act, entry.subject.as_ref(), &entry.actor),
+            ("task_erased", Some(task), id)
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_row_that_postgres_refuses_holds_up_no_other() -> anyhow::Result<()> {
+    let postgres = Postgres::shared()?;
+    let url = postgres.database()?;
+    let node = node_with(format!("[archive]\nurl = \"{url}\"\nledger_tasks = 0\n")).await?;
+    postgres.query(
+        &url,
+        "ALTER TABLE task_labels ADD CHECK (label NOT LIKE '%refused')",
+    )?;
+    let (refused, next) = (
+        proved(&node, "first", "refused").await?,
+        proved(&node, "second", "taken").await?,
+    );
+    let archived =
+        eventually("the later task in the database", || async {
+            Ok(Some(postgres.query(&url, "SELECT id FROM tasks")?)
+                .filter(|ids| ids.contains(&next.id)))
+        });
+    assert!(!archived.await?.contains(&refused.id));
+    assert_eq!(
+        node.client()?.task(&refused.id, Duration::ZERO).await?,
+        refused
+    );
+    Ok(())
 }
 
 #[tokio::test]

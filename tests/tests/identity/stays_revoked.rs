@@ -260,11 +260,12 @@ async fn renewal_by_hand(cluster: &mut Cluster, table: &mut Table) -> anyhow::Re
     table.holds(cluster, 0, "a renewal by hand").await
 }
 
-/// Restores a backup that is older than all revocations, and repeats them from a surviving folder.
-async fn restore(cluster: &mut Cluster, table: &Table) -> anyhow::Result<()> {
-    let survivor = cluster.leader().await?;
+/// Starts the coordinators from the backup. Their folders stay as `old-NAME`.
+fn restore_folders(cluster: &mut Cluster) -> anyhow::Result<()> {
     for name in cluster.coordinators() {
-        cluster.server_mut(&name)?.stop(PATIENCE)?;
+        if cluster.server(&name)?.runs() {
+            cluster.server_mut(&name)?.stop(PATIENCE)?;
+        }
     }
     script(cluster, "restore.sh", "backup back")?;
     let folder = cluster.folder().to_owned();
@@ -274,6 +275,13 @@ async fn restore(cluster: &mut Cluster, table: &Table) -> anyhow::Result<()> {
         std::fs::rename(folder.join("back").join(&name), data)?;
         cluster.start_server(&name)?;
     }
+    Ok(())
+}
+
+/// Restores a backup that is older than all revocations, and repeats them from a surviving folder.
+async fn restore(cluster: &mut Cluster, table: &Table) -> anyhow::Result<()> {
+    let survivor = cluster.leader().await?;
+    restore_folders(cluster)?;
     let leader = cluster.leader().await?;
     let mut held = Table {
         valid: vec![Credential::certificate(Role::Admin, "cluster/admin")],
@@ -318,6 +326,45 @@ async fn no_event_brings_a_revoked_certificate_token_or_api_key_back() -> anyhow
     removal(&mut cluster, &mut table).await?;
     restart(&mut cluster, &table).await?;
     new_authority(&cluster, &mut table).await
+}
+
+#[tokio::test]
+async fn a_member_that_was_removed_after_the_backup_is_removed_again() -> anyhow::Result<()> {
+    let mut cluster = Cluster::start(Layout {
+        workers: 1,
+        ..Layout::default()
+    })
+    .await?;
+    let address = coordinators(&cluster)?.pop().context("no member")?;
+    cluster.hand_over("c1").await?;
+    cluster.operate(&["add", "3", &address]).await?;
+    script(
+        &cluster,
+        "backup.sh",
+        "--running backup c1=c1/data c2=c2/data c3=c3/data",
+    )?;
+    cluster.remove("c3").await?;
+    cluster.server_mut("c3")?.ended(PATIENCE)?;
+    restore_folders(&mut cluster)?;
+    cluster.leader().await?;
+    let finish = |at: &str| {
+        aureole(
+            &cluster,
+            &format!("admin finish-restore --data-dir {at}/data --from old-c1"),
+        )
+    };
+    let on_removed = finish("c3")?;
+    ensure!(
+        on_removed
+            .stderr
+            .contains("run the command on coordinator 1"),
+        "{on_removed:?}"
+    );
+    finish("c1")?.text()?;
+    ensure!(cluster.members().await? == ["c1", "c2"]);
+    let removed = Credential::certificate(Role::Coordinator, "cluster/coordinator-3/tls");
+    let refused = || async { Ok((!removed.works(&cluster, 0).await?).then_some(())) };
+    eventually("the removed member's certificate to be refused", refused).await
 }
 
 #[tokio::test]

@@ -49,7 +49,13 @@ pub(super) async fn run(context: &Context, given: FinishRestore) -> anyhow::Resu
     let report = finish_restore(&folder, &request).await?;
     print::result(context.output, &report, |report| {
         for id in &report.revoked {
-            print::line(format_args!("revoked   {id}"));
+            // Other withdrawals than revocations begin with their own word.
+            let verb = if id.contains(' ') {
+                "repeated"
+            } else {
+                "revoked"
+            };
+            print::line(format_args!("{verb:<9} {id}"));
         }
         if !report.was_held {
             return print::line("no restore is unfinished here, so nothing is held");

@@ -153,6 +153,12 @@ enum Bench {
         #[arg(long, default_value_t = 15)]
         seconds: u32,
     },
+    /// Time of a list of tasks with every combination of filters, and of another tenant's download beside 64 slow lists
+    Lists {
+        /// Archived tasks of the tenant that lists
+        #[arg(long, default_value_t = 100_000)]
+        tasks: u32,
+    },
     /// Time of a plugin's calls during each attack of the hostile catalogue, compared with the
     /// calls alone
     Neighbour {
@@ -377,6 +383,7 @@ impl Bench {
         match self {
             Self::Overhead { proofs } => of_bench("overhead", proofs),
             Self::Throughput { proofs } => of_bench("throughput", proofs),
+            Self::Lists { tasks } => of_bench("lists", tasks),
             Self::Keys { k } => of_bench("keys", k),
             Self::ColdStart { rounds } => of_bench("cold-start", rounds),
             Self::Memory { proofs } => of_bench("memory", proofs),

@@ -10,6 +10,7 @@ mod circom;
 mod cold_start;
 mod figures;
 mod keys;
+mod lists;
 mod memory;
 mod midnight;
 mod overhead;
@@ -64,6 +65,7 @@ async fn main() -> anyhow::Result<()> {
         "circom" => circom::run(count, &rest)?,
         "cold-start" => cold_start::run(count).await?,
         "keys" => keys::run(count).await?,
+        "lists" => lists::run(count).await?,
         "memory" => memory::run(count, quick).await?,
         "midnight" => midnight::run(count, &rest).await?,
         "overhead" => overhead::run(count).await?,

@@ -4,6 +4,7 @@
 
 mod acknowledged;
 mod catch_up;
+mod changes;
 mod committed;
 mod digests;
 mod every;

@@ -4,11 +4,13 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use aureole_client::Client;
+use aureole_client::rest::{TaskRequest, WebhookRequest};
 use aureole_tests::cli::{self, CommandOutput};
-use aureole_tests::{KEY, Node, PATIENCE, eventually};
+use aureole_tests::{KEY, Node, Options, PATIENCE, Receiver, eventually, preimage_input};
 use serde_json::json;
 
 /// Runs one of the operator's scripts in a folder.
@@ -32,6 +34,107 @@ fn coordinator_folder(folder: &Path) -> anyhow::Result<()> {
 async fn refusal(node: &Node, key: &str) -> anyhow::Result<String> {
     let me = Client::new(node.url())?.with_key(key).me().await;
     Ok(me.err().map(|it| it.to_string()).unwrap_or_default())
+}
+
+#[tokio::test]
+async fn erasures_shares_and_webhooks_that_were_withdrawn_after_the_backup_stay_so()
+-> anyhow::Result<()> {
+    // It refuses the events, so they still wait in the backup.
+    let receiver = Receiver::answering(503)?;
+    let config = format!(
+        "[archive]\nledger_tasks = 0\n{}",
+        Receiver::config(&[&receiver], 600_000)
+    );
+    let node = Node::start_with(Options {
+        config,
+        ..Options::default()
+    })?;
+    let mut node = node.having(&["preimage", "range", "merkle"]).await?;
+    let (data, url, client) = (node.data_dir(), node.url().to_owned(), node.client()?);
+    let folder = data.parent().context("the data stands in no folder")?;
+    let run = |line: &str| cli::aureole(Some(&url), folder, line.split(' '))?.text();
+    let mut strangers = Vec::new();
+    for tenant in ["dropped", "kept"] {
+        run(&format!("admin tenant set {tenant}"))?;
+        let key = run(&format!("admin key new --tenant {tenant} --role author"))?;
+        strangers.push(Client::new(&url)?.with_key(key.trim()));
+    }
+    for line in [
+        "preimage --with dropped,kept",
+        "range --public",
+        "merkle --with kept",
+    ] {
+        run(&format!("plugin share {line}"))?;
+    }
+    let webhook = WebhookRequest {
+        url: receiver.url(),
+        events: None,
+        public_inputs: true,
+    };
+    let (deleted, rotated) = (
+        client.create_webhook(&webhook).await?,
+        client.create_webhook(&webhook).await?,
+    );
+    let request = TaskRequest {
+        plugin: Some("preimage".parse()?),
+        input: preimage_input(1),
+        labels: [("holder".to_owned(), "planted".to_owned())].into(),
+        ..TaskRequest::default()
+    };
+    let task = node.done(&client.submit(&request).await?.id).await?.id;
+    script(folder, "backup.sh", &["--running", "backup", "data"])?.text()?;
+
+    client.erase(&task).await?;
+    client.delete_webhook(&deleted.id).await?;
+    let secret = client.rotate_webhook_secret(&rotated.id).await?.secret;
+    for line in [
+        "share preimage --with kept --use-only",
+        "share range --private",
+    ] {
+        run(&format!("plugin {line}"))?;
+    }
+    let merkle = client.plugin("merkle", Duration::ZERO).await?.digest;
+    client.retire_plugin(&merkle).await?;
+    node.stop(PATIENCE)?;
+    fs::rename(&data, folder.join("old"))?;
+    script(folder, "restore.sh", &["backup", "."])?.text()?;
+    let sent = receiver.received().len();
+    node.restart()?;
+    let said = run("admin finish-restore --data-dir data --from old")?;
+    assert_eq!(said.matches("repeated").count(), 7, "{said}");
+
+    let shown = client.task(&task, Duration::ZERO).await?;
+    ensure!(
+        shown.erased_at.is_some() && shown.labels.is_empty(),
+        "{shown:?}"
+    );
+    let webhooks = client.webhooks().await?.webhooks;
+    assert_eq!(
+        Vec::from_iter(webhooks.iter().map(|it| &it.id)),
+        [&rotated.id]
+    );
+    assert_eq!(
+        receiver.received().len(),
+        sent,
+        "the erased task's event was sent"
+    );
+    // The next secret follows the one that the receiver has.
+    let next = client.rotate_webhook_secret(&rotated.id).await?.secret;
+    ensure!(next != secret && next != rotated.secret);
+    let mut seen = Vec::new();
+    for stranger in &strangers {
+        for plugin in ["preimage", "range", "merkle"] {
+            seen.push(stranger.plugin(plugin, Duration::ZERO).await.is_ok());
+        }
+    }
+    assert_eq!(seen, [false, false, false, true, false, false]);
+    ensure!(
+        strangers[1].component("preimage").await.is_err(),
+        "the code is shared again"
+    );
+    let again = run("admin finish-restore --data-dir data --from old")?;
+    ensure!(!again.contains("repeated"), "{again}");
+    Ok(())
 }
 
 #[tokio::test]

@@ -297,8 +297,8 @@ impl Group {
         }
         Err(format!(
             "another process runs as member {me} at its address: this process was started from a \
-             copy of its folder. Remove the copy. To have another coordinator, start it with an \
-             empty folder and its own id, and add it to the group"
+             copy of its folder, and must stay stopped. To have another coordinator, start it with a \
+             new folder and its own id, and add it to the group"
         ))
     }
 

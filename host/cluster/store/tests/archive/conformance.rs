@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use aureole_store::{
-    ARCHIVE_PAGE_MAX, ActFilter, ArchiveError, ArchivedAct, ArchivedTask, Digest, Expiry, Order,
-    Retention, TaskFilter, TaskId,
+    ARCHIVE_PAGE_MAX, ActFilter, ArchiveError, ArchivedAct, ArchivedTask, Digest, Expiry,
+    LIST_VISITS_MAX, Order, Retention, TaskFilter, TaskId,
 };
 use proptest::prelude::*;
 use serde_json::json;
@@ -30,6 +30,7 @@ on_both! {
     a_page_that_is_just_full_is_the_last
     a_cursor_stays_valid_while_tasks_are_added_and_removed
     each_filter_gives_what_a_search_by_hand_gives
+    a_filter_that_few_tasks_match_ends_its_page_early_and_misses_none
     a_filter_is_text_and_no_statement
     a_text_that_a_database_refuses_keeps_nothing_out_of_history
     a_limit_outside_its_bounds_is_taken_as_the_nearest
@@ -72,6 +73,29 @@ async fn an_archive_has_an_id_for_good_and_a_mark_that_only_its_own_history_rais
         matches!(error, ArchiveError::Nameless) && !error.is_outage(),
         "{error}"
     );
+}
+
+async fn a_filter_that_few_tasks_match_ends_its_page_early_and_misses_none(database: Database) {
+    let archive = database.open().await;
+    let count = u32::try_from(LIST_VISITS_MAX).unwrap() * 2 + 100;
+    let stored = Vec::from_iter((0..count).map(|number| ArchivedTask {
+        tenant: "default".to_owned(),
+        code: (number % 5_000 == 7).then(|| "rare".to_owned()),
+        ..task(number)
+    }));
+    archive.put_tasks(&stored).await.unwrap();
+    let filter = TaskFilter {
+        tenant: Some("default".to_owned()),
+        code: Some("rare".to_owned()),
+        order: Order::Oldest,
+        ..limit(50)
+    };
+    let (found, pages) = all(&archive, filter).await;
+    assert_eq!(
+        found,
+        Vec::from_iter(stored.into_iter().filter(|it| it.code.is_some()))
+    );
+    assert_eq!(pages, 3);
 }
 
 async fn the_database_tells_the_time(database: Database) {

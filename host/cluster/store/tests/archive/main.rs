@@ -14,6 +14,7 @@ mod migrations;
 mod postgres;
 mod silence;
 mod sqlite;
+mod upkeep;
 
 use std::sync::Arc;
 

@@ -225,3 +225,21 @@ async fn no_connection_stays_with_a_read_only_server_and_a_ping_says_what_it_is(
     }
     archive.ping().await.unwrap();
 }
+
+#[tokio::test]
+async fn a_database_that_cannot_store_every_label_is_refused_with_the_command_for_a_right_one() {
+    let server = aureole_servers::Postgres::shared().unwrap();
+    let url = server.database().unwrap();
+    let (host, name) = url.rsplit_once('/').unwrap();
+    let create =
+        format!("CREATE DATABASE {name}_latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0");
+    server.query(&url, &create).unwrap();
+    let error = open_archive(&at(&format!("{host}/{name}_latin")))
+        .await
+        .unwrap_err()
+        .to_string();
+    assert!(
+        error.contains("LATIN1") && error.contains("ENCODING 'UTF8'"),
+        "{error}"
+    );
+}
