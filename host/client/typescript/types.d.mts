@@ -21,8 +21,9 @@ export interface AuditEntry {
   /**
    * The kind of act: `tenant_put`, `key_created`, `key_revoked`, `plugin_shared`, `plugin_retired`,
    * `verifying_key_revoked`, `worker_trusted`, `member_added`, `member_removed`, `leader_moved`,
-   * `certificate_signed`, `blobs_collected`, `archive_accepted`, `plugin_configured`, `restore_finished`
-   * or `certificate_revoked`.
+   * `certificate_signed`, `blobs_collected`, `archive_accepted`, `plugin_configured`,
+   * `restore_finished`, `certificate_revoked`, `task_erased`, `webhook_created`, `webhook_changed` or
+   * `webhook_deleted`.
    */
   act: string;
   /** The actor: the public part of a key, the subject of a token, or the name in a certificate. */
@@ -35,7 +36,7 @@ export interface AuditEntry {
   number: number;
   /**
    * The changed object: an API key's public part, the digest of a plugin or a verifying key, a worker's
-   * name, a coordinator's id, the name in a certificate, or an archive.
+   * name, the id of a task, a webhook or a coordinator, the name in a certificate, or an archive.
    */
   subject?: string;
   /** The affected tenant. */
@@ -1104,7 +1105,7 @@ export type TaskKind = "inspect" | "prepare" | "prove";
 export interface TaskPage {
   /** The value for `before` to get the next page; missing on the last page. */
   next?: string;
-  /** The tasks. */
+  /** The tasks. If few match the filters, a page before the last may be short or empty. */
   tasks: Task[];
 }
 

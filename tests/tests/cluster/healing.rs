@@ -129,7 +129,19 @@ async fn a_member_whose_copy_is_behind_says_so_and_never_shows_an_erased_task() 
                 .then_some(()))
         })
         .await?;
-        ensure!(cluster.operate(&["transfer-leader", "3"]).await.is_err());
+        // It may still lead for a moment, if the command comes before its own report.
+        eventually("the member to be refused as a leader", || async {
+            let refusal = cluster.operate(&["transfer-leader", "3"]).await.err();
+            let shown = cluster.client("c3")?.task(&task, Duration::ZERO).await;
+            ensure!(
+                !shown.is_ok_and(|it| it.erased_at.is_none()),
+                "the erased task is back"
+            );
+            Ok(refusal
+                .filter(|why| why.to_string().contains("copy of the history"))
+                .map(drop))
+        })
+        .await?;
         cluster.server_mut("c3")?.stop(END)?;
         cluster.server("c3")?.keep_back(None)?;
         cluster.start_server("c3")?;

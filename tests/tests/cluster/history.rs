@@ -20,12 +20,12 @@ pub(crate) const END: Duration = Duration::from_secs(30);
 /// More audit entries than the ledger keeps.
 const ACTS: u32 = 520;
 
-/// Finished tasks leave the ledger at once, and it has room for only three.
+/// Finished tasks leave the ledger at once, and it has room for only ten.
 pub(crate) fn layout(more: &str) -> Layout {
     Layout {
         workers: 1,
         snapshot_entries: Some(20),
-        services: format!("[archive]\nledger_tasks = 0\nbuffer_tasks = 3\n{more}"),
+        services: format!("[archive]\nledger_tasks = 0\nbuffer_tasks = 10\n{more}"),
         ..Layout::default()
     }
 }

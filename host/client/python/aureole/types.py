@@ -46,7 +46,8 @@ class AuditEntry(Document):
     """The kind of act: `tenant_put`, `key_created`, `key_revoked`, `plugin_shared`, `plugin_retired`,
     `verifying_key_revoked`, `worker_trusted`, `member_added`, `member_removed`, `leader_moved`,
     `certificate_signed`, `blobs_collected`, `archive_accepted`, `plugin_configured`,
-    `restore_finished` or `certificate_revoked`."""
+    `restore_finished`, `certificate_revoked`, `task_erased`, `webhook_created`, `webhook_changed` or
+    `webhook_deleted`."""
     actor: str
     """The actor: the public part of a key, the subject of a token, or the name in a certificate."""
     at: str
@@ -57,7 +58,8 @@ class AuditEntry(Document):
     """Its number."""
     subject: str | None
     """The changed object: an API key's public part, the digest of a plugin or a verifying key, a
-    worker's name, a coordinator's id, the name in a certificate, or an archive."""
+    worker's name, the id of a task, a webhook or a coordinator, the name in a certificate, or an
+    archive."""
     tenant: str
     """The affected tenant."""
 
@@ -1109,7 +1111,7 @@ class TaskPage(Document):
     next: str | None
     """The value for `before` to get the next page; missing on the last page."""
     tasks: list[Task]
-    """The tasks."""
+    """The tasks. If few match the filters, a page before the last may be short or empty."""
 
 
 class TaskReceipt(Document):

@@ -129,10 +129,13 @@ impl Copies {
                     false => lacking = lacking.or(Some((known, Instant::now()))),
                 }
             }
-            let is_late = lacking.is_some_and(|(_, since)| since.elapsed() >= COPY_PATIENCE);
+            // A member that has just started may be far behind, so it gets no such while.
+            let is_audited = self.progress.is_audited.load(Ordering::SeqCst);
+            let is_late =
+                lacking.is_some_and(|(_, since)| !is_audited || since.elapsed() >= COPY_PATIENCE);
             let is_whole = is_alone || !(is_late || self.file.fault().is_some());
             self.coordinator.set_lacks_history(!is_whole);
-            let is_trusted = is_whole && self.progress.is_audited.load(Ordering::SeqCst);
+            let is_trusted = is_whole && is_audited;
             let fetched = self.progress.fetched_tasks.load(Ordering::Relaxed);
             self.coordinator
                 .note_history_fetched((!is_trusted).then_some(fetched));

@@ -40,7 +40,12 @@ impl Withdrawal {
     pub(super) fn all_in(state: &State) -> BTreeSet<Self> {
         let mut all = BTreeSet::from_iter(RevokedId::all_in(state).into_iter().map(Self::Revoked));
         all.extend(state.removed_certificates().map(Self::MemberCertificate));
-        for (tenant, _) in state.tenants() {
+        // The default tenant needs no record.
+        for tenant in state
+            .tenants()
+            .map(|(id, _)| id)
+            .chain([&TenantId::default()])
+        {
             for webhook in state.webhooks_of(tenant) {
                 let secret = state.webhook_status(&webhook.id).secret;
                 all.extend((secret > 0).then_some(Self::WebhookSecret(webhook.id, secret)));
