@@ -247,7 +247,14 @@ async fn an_archive_that_is_gone_takes_nothing_along_until_an_operator_accepts_t
         let mut line = vec!["--output", "json", "cluster"];
         line.extend(verb);
         line.extend(["--coordinator", &operators]);
-        cli::aureole(None, folder.path(), line)?.json()
+        let ran = cli::aureole(None, folder.path(), line)?;
+        let told: Value = serde_json::from_str(&ran.stdout).with_context(|| format!("{ran:?}"))?;
+        assert_eq!(
+            ran.code == Some(0),
+            told["members"][0]["failure"].is_null(),
+            "{ran:?}"
+        );
+        Ok(told)
     };
     let collected = || -> anyhow::Result<Value> { Ok(cluster(&["gc"])?["members"][0].clone()) };
     node.upload(plugin("preimage")?).await?;

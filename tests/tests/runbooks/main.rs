@@ -163,13 +163,13 @@ impl Site {
             let said = fs::read_to_string(format!("{folder}/added")).unwrap_or_default();
             std::future::ready(Ok(said.contains(text).then_some(())))
         };
-        eventually("the addition to wait", || added("trying again")).await?;
+        eventually("the addition to wait", || added("waiting: ")).await?;
         self.shell(&format!(
             "aureole serve --config {folder}/node.toml --params-dir {D}/params \
              --listen 127.0.0.1:{} > {folder}/log 2>&1 & echo $! > {folder}/pid",
             self.port + 13
         ))?;
-        eventually("the addition to end", || added("voter")).await?;
+        eventually("the addition to end", || added(" voter")).await?;
         let said = self.follow("aureole cluster add 4", &[("d:7400", &address)])?;
         let votes = |line: &str| line.starts_with("  4 ") && line.contains("voter");
         ensure!(said.lines().any(votes), "{said}");

@@ -302,7 +302,8 @@ impl Archiver {
     }
 
     fn reset_backoff(&mut self) {
-        self.desk.history.set_writes_fail(false);
+        // The other tasks go on, but an operator must hear of a refused one.
+        self.desk.history.set_writes_fail(!self.refused.is_empty());
         if self.failing.take().is_some() {
             tracing::info!("the archive takes tasks again");
         }

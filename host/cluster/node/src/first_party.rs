@@ -214,7 +214,13 @@ where
     loop {
         match ask().await {
             Err(problem)
-                if problem.is(codes::node::NO_LEADER) || problem.is(codes::node::UPGRADING) => {}
+                if [
+                    codes::node::NO_LEADER,
+                    codes::node::SLOW,
+                    codes::node::UPGRADING,
+                ]
+                .into_iter()
+                .any(|code| problem.is(code)) => {}
             answer => return answer,
         }
     }

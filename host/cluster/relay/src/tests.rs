@@ -292,7 +292,7 @@ async fn a_leader_that_takes_its_time_is_asked_once() {
 async fn a_timed_out_request_is_cancelled_at_the_leader() {
     let (leader, address) = Leader::start(Duration::from_secs(3_600)).await;
     let (problem, took) = ask(&relay(&[address])).await;
-    assert!(problem.is(codes::node::NO_LEADER), "{problem}");
+    assert!(problem.is(codes::node::SLOW), "{problem}");
     assert!(took < PROMISED, "{took:?}");
     assert_eq!(leader.asked(), 1);
     let mut at_work = leader.at_work.subscribe();

@@ -142,7 +142,7 @@ impl GatewayVerifier {
             .map(Arc::new);
         if answer
             .as_ref()
-            .is_err_and(|it| it.is(codes::node::NO_LEADER))
+            .is_err_and(|it| it.is(codes::node::NO_LEADER) || it.is(codes::node::SLOW))
         {
             // The requests that waited for this search must not wait for a second one.
             asked = Instant::now();
@@ -182,8 +182,11 @@ impl GatewayVerifier {
             Ok(self.verifications.check_key(&statement.facts).await?)
         };
         let made: Result<(), super::circuit_files::Failure> = made.await;
-        let is_passing =
-            |it: &Problem| matches!(it.status(), 401 | 404) || it.is(codes::node::NO_LEADER);
+        let is_passing = |it: &Problem| {
+            matches!(it.status(), 401 | 404)
+                || it.is(codes::node::NO_LEADER)
+                || it.is(codes::node::SLOW)
+        };
         match made {
             Ok(()) => Ok(Ok(())),
             Err(error) if error.downcast_ref().is_some_and(is_passing) => Err(()),

@@ -4,8 +4,8 @@
 use std::time::Instant;
 
 use anyhow::Context as _;
-use aureole_client::rest::{Sort, TaskRequest, TaskState, Timestamp};
-use aureole_client::{Client, TaskQuery};
+use aureole_client::rest::{TaskRequest, TaskState, Timestamp};
+use aureole_client::{Client, Sort, TaskQuery};
 use aureole_store::{Archive as _, ArchivedTask, SqliteArchive, TaskId};
 use aureole_tests::{Node, Options, PATIENCE, cli, eventually, preimage_input};
 use futures::future::try_join_all;

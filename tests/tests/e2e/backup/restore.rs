@@ -100,6 +100,7 @@ async fn erasures_shares_and_webhooks_that_were_withdrawn_after_the_backup_stay_
     script(folder, "restore.sh", &["backup", "."])?.text()?;
     let sent = receiver.received().len();
     node.restart()?;
+    let client = node.client()?;
     let said = run("admin finish-restore --data-dir data --from old")?;
     assert_eq!(said.matches("repeated").count(), 7, "{said}");
 
@@ -193,7 +194,7 @@ async fn what_was_revoked_after_the_backup_stays_revoked() -> anyhow::Result<()>
             ensure!(why.contains("unauthenticated"), "{why}");
             ensure!(!why.contains("finish-restore"), "{why}");
         }
-        let task = node.submit(&circuit.id, aureole_tests::preimage_input(1));
+        let task = node.submit(&circuit.id, preimage_input(1));
         let why = format!("{:#}", task.await.err().context("the key is valid")?);
         ensure!(why.contains("revoked"), "{why}");
     }

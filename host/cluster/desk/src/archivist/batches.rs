@@ -24,7 +24,7 @@ pub(super) const BATCH_MAX: usize = 128;
 const BATCH_BITS: u32 = 20;
 
 /// How long a task that the archive has refused is left out of the batches.
-const REFUSED_FOR: Duration = Duration::from_secs(60);
+const REFUSED_FOR: Duration = Duration::from_secs(10);
 
 /// The result of moving a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,6 +61,10 @@ impl Refused {
 
     pub(super) fn has(&self, task: &TaskId) -> bool {
         self.0.lock().contains_key(task)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.lock().is_empty()
     }
 
     /// Lets the next batches try those again that have waited long enough.

@@ -77,7 +77,7 @@ async fn an_archive_has_an_id_for_good_and_a_mark_that_only_its_own_history_rais
 
 async fn a_filter_that_few_tasks_match_ends_its_page_early_and_misses_none(database: Database) {
     let archive = database.open().await;
-    let count = u32::try_from(LIST_VISITS_MAX).unwrap() * 2 + 100;
+    let count = LIST_VISITS_MAX * 2 + 100;
     let stored = Vec::from_iter((0..count).map(|number| ArchivedTask {
         tenant: "default".to_owned(),
         code: (number % 5_000 == 7).then(|| "rare".to_owned()),

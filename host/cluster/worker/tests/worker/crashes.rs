@@ -131,10 +131,11 @@ async fn a_child_out_of_memory_is_told_apart_from_a_crash() {
         };
         Provers::new(config, fixture.depot.clone().into())
     };
-    let large = vec![0; 180 << 20];
-    let error = with_memory(140 << 20).prepare(&large).await.unwrap_err();
+    // More than the memory and the addresses for its threads.
+    let large = vec![0; 250 << 20];
+    let error = with_memory(8 << 20).prepare(&large).await.unwrap_err();
     assert!(
-        matches!(error, Error::OutOfMemory { limit, .. } if limit == 140 << 20),
+        matches!(error, Error::OutOfMemory { limit, .. } if limit == 8 << 20),
         "{error}"
     );
     assert_eq!(error.to_problem().0.code, "task.prover_crashed");
