@@ -56,7 +56,8 @@ for (const call of calls) {
   }
   const calldata = data.reduce((gas, byte) => gas + (byte === 0 ? 4 : 16), 0);
   results.push({
-    gas: Number(execResult.executionGasUsed) + 21_000 + calldata,
+    // Since the fork Prague, calldata alone costs at least 2.5 times its usual price (EIP-7623).
+    gas: 21_000 + Math.max(Number(execResult.executionGasUsed) + calldata, 2.5 * calldata),
     returned: bytesToHex(execResult.returnValue),
   });
 }

@@ -160,6 +160,7 @@ impl<O: Origin> VerifyingKeys<O> {
         if self.circuit().circuit().accumulator.is_some() {
             gas -= u64::from(witnesses) * cost::ACCUMULATOR_ZEROS_GAS;
         }
+        gas = gas.max(cost::floor(calldata_bytes));
         let file = SourceFile {
             forgeable: O::FORGEABLE,
             key_digest: self.digest(),

@@ -218,6 +218,11 @@ pub enum ParamsFault {
     /// Points that do not belong together.
     #[error("the points are not powers of one secret")]
     Powers,
+    /// The secret is 1.
+    #[error(
+        "nobody has contributed to this ceremony, so anybody can forge its proofs: take a finished ceremony's file"
+    )]
+    NoContribution,
     /// The points for evaluations do not match the powers.
     #[error("the points for evaluations do not match the powers")]
     Evaluations,
@@ -283,9 +288,11 @@ impl ParamsFault {
             Self::Unpublished { .. } | Self::Secret { .. } | Self::OtherCeremony { .. } => {
                 "ceremony.unknown"
             }
-            Self::Point { .. } | Self::Powers | Self::Evaluations | Self::Damaged => {
-                "ceremony.points"
-            }
+            Self::Point { .. }
+            | Self::Powers
+            | Self::NoContribution
+            | Self::Evaluations
+            | Self::Damaged => "ceremony.points",
         }
     }
 }

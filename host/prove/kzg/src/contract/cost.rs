@@ -24,6 +24,11 @@ const PRECOMPILED: [(&str, u64); 4] = [
     ("staticcall(gas(), 0x8,", 113_000),
 ];
 
+/// The least that a transaction costs since the fork Prague (EIP-7623), if none of these bytes is a zero.
+pub(super) const fn floor(calldata_bytes: u64) -> u64 {
+    TRANSACTION_GAS + 40 * calldata_bytes
+}
+
 /// Size and price.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Cost {

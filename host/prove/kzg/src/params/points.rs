@@ -72,6 +72,9 @@ pub(super) fn check_powers(powers: &Powers) -> Result<(), ParamsFault> {
     else {
         return Err(ParamsFault::Powers);
     };
+    if secret == generator {
+        return Err(ParamsFault::NoContribution);
+    }
     let weights = random(lower.len());
     let combined = |points: &[G1Affine]| best_multiexp(&weights, points).to_affine();
     let (higher, lower) = (combined(higher), combined(lower));
