@@ -7,11 +7,15 @@ use std::{
 
 use aureole_api::rest::Timestamp;
 use aureole_verbs::GetMe;
-use axum::{Extension, Json, http::StatusCode, response::IntoResponse as _};
+use axum::{
+    Extension, Json,
+    http::{HeaderMap, StatusCode},
+    response::IntoResponse as _,
+};
 use serde_json::{Value, json};
 
 use super::{Midnight, work::Work};
-use crate::answer::Answer;
+use crate::{answer::Answer, cors::is_allowed};
 
 pub(super) async fn health() -> Json<Value> {
     Json(json!({"status": "ok", "timestamp": timestamp()}))
@@ -32,7 +36,7 @@ pub(super) async fn proof_versions(Extension(settings): Extension<Arc<Midnight>>
 }
 
 /// The jobs are the tenant's tasks, and the capacity is its quota; 0 means unlimited.
-pub(super) async fn ready(work: Work) -> Answer {
+pub(super) async fn ready(headers: HeaderMap, work: Work) -> Answer {
     let usage = work.once(GetMe).await?.usage;
     let capacity = usage.quotas.live_tasks;
     let has_room = capacity.is_none_or(|capacity| usage.live_tasks < capacity);
@@ -52,11 +56,21 @@ pub(super) async fn ready(work: Work) -> Answer {
     };
     let mut document = json!({
         "status": status,
-        "jobsProcessing": usage.running,
-        "jobsPending": usage.live_tasks.saturating_sub(usage.running),
         "jobCapacity": capacity.unwrap_or(0),
         "timestamp": timestamp(),
     });
+    // The counts show when a wallet pays, so `*` does not give them to every page.
+    let listed = Vec::from_iter(
+        work.settings
+            .origins
+            .iter()
+            .filter(|it| *it != "*")
+            .cloned(),
+    );
+    if is_allowed(&listed, &headers) {
+        document["jobsProcessing"] = usage.running.into();
+        document["jobsPending"] = usage.live_tasks.saturating_sub(usage.running).into();
+    }
     if let Some(obstacle) = obstacle {
         document["reason"] = obstacle.into();
     }
