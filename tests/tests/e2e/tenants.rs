@@ -525,8 +525,7 @@ async fn names_and_revocations_of_verifying_keys_are_each_tenants_own() -> anyho
 }
 
 #[tokio::test]
-async fn a_shared_name_stays_with_its_first_owner_until_the_tenant_moves_it() -> anyhow::Result<()>
-{
+async fn a_shared_name_means_only_the_owner_that_the_tenant_has_chosen() -> anyhow::Result<()> {
     let node = Node::with_plugins(&[]).await?;
     let customer = client_of(node.url(), "customer", Role::Author).await?;
     let mut offers = Vec::new();
@@ -545,13 +544,19 @@ async fn a_shared_name_stays_with_its_first_owner_until_the_tenant_moves_it() ->
         anyhow::bail!("two offers were made");
     };
     let meant = async |name| customer.plugin(name, Duration::ZERO).await;
+    let refused = meant("product")
+        .await
+        .err()
+        .context("the first to share has the name")?;
+    ensure!(refused.to_string().contains("plugin default"), "{refused}");
+    let choice = PluginSettingsRequest::naming(Naming::Pinned);
+    customer.configure_plugin(vendors, &choice).await?;
     ensure!(meant("product").await?.digest == *vendors);
     vendor.retire_plugin(vendors).await?;
     for name in ["product", "product@9.9.9"] {
         let refused = meant(name).await.err().context("it was not refused")?;
         ensure!(refused.to_string().contains("plugin default"), "{refused}");
     }
-    let choice = PluginSettingsRequest::naming(Naming::Pinned);
     customer.configure_plugin(strangers, &choice).await?;
     ensure!(meant("product").await?.digest == *strangers);
     Ok(())

@@ -261,7 +261,7 @@ impl Desk {
                 true => format!(
                     "another tenant shares a plugin `{reference}` with yours, but the name does not \
                      stand for that tenant. If you trust the plugin, refer to it by its digest, or \
-                     move the name with `aureole plugin default DIGEST`"
+                     give it the name with `aureole plugin default DIGEST`"
                 ),
                 // A component has no name until it has been inspected.
                 false => match self.inspecting(caller) {

@@ -1,7 +1,8 @@
 //! Which other tenant a shared name stands for.
 //!
-//! Sharing needs no consent. So a name stays with the first owner that shared it with a tenant,
-//! also after that owner has unshared or retired its plugins. Only the tenant itself moves it.
+//! Sharing needs no consent. So only the tenant itself gives a name to another owner, and the name stays
+//! there also after that owner has unshared or retired its plugins. The operators' tenant needs no such choice, because
+//! it can make a name public too. Below level 15, the first owner that shared a name got it.
 //!
 //! A name under which nothing is shared with its tenant any more is *dormant*. Beyond their limit, the
 //! owners with the most dormant names lose some, so that a flood of names frees no other owner's name.
@@ -12,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::State;
 use crate::limits::{DORMANT_NAMES_MAX, DORMANT_NAMES_STEP, PUBLISHED_NAMES_MAX};
-use crate::{Digest, PluginRecord, ROOM_LEVEL, TenantId, Visibility};
+use crate::{AUDITED_LEVEL, Digest, PluginRecord, ROOM_LEVEL, TenantId, Visibility};
 
 /// The level from which a shared name stays with its first owner.
 pub const NAME_OWNERS_LEVEL: u32 = 13;
@@ -51,20 +52,32 @@ impl State {
         owners.is_some_and(|owners| owners.iter().all(shares))
     }
 
-    /// Gives a plugin's name to the owner that shares it, for each tenant to which the name is new.
+    /// Binds a shared plugin's name for each tenant that need not choose an owner for it.
     pub(crate) fn bind_name(&mut self, component: &Digest, owner: &TenantId, shared: &Visibility) {
         if self.level() < NAME_OWNERS_LEVEL {
             return;
         }
         let before = self.facts.name_owners.count();
-        self.bind_names(&[(*component, owner.clone(), shared.clone())]);
+        let mut shared = shared.clone();
+        if self.level() >= AUDITED_LEVEL
+            && *owner != TenantId::default()
+            && let (Visibility::Shared(tenants), Some(name)) =
+                (&mut shared, self.name_of(component))
+        {
+            tenants.retain(|tenant| self.earlier_owner(tenant, name).is_some());
+        }
+        self.bind_names(&[(*component, owner.clone(), shared)]);
         if self.level() >= ROOM_LEVEL {
-            let count = self.facts.name_owners.count();
-            if count > DORMANT_NAMES_MAX && count / DORMANT_NAMES_STEP > before / DORMANT_NAMES_STEP
-            {
-                self.forget_dormant_names();
-            }
+            self.limit_names(before);
             self.forget_publishers();
+        }
+    }
+
+    /// Forgets dormant names now and then, if there are too many. `before` is the count before the last change.
+    fn limit_names(&mut self, before: usize) {
+        let count = self.facts.name_owners.count();
+        if count > DORMANT_NAMES_MAX && count / DORMANT_NAMES_STEP > before / DORMANT_NAMES_STEP {
+            self.forget_dormant_names();
         }
     }
 
@@ -197,9 +210,15 @@ impl State {
         let Some(name) = self.name_of(component).filter(|_| moves).map(str::to_owned) else {
             return false;
         };
-        let owners = self.offerers(tenant, component);
+        let (owners, before) = (
+            self.offerers(tenant, component),
+            self.facts.name_owners.count(),
+        );
         let names = self.facts.name_owners.shared.entry(tenant.clone());
         names.or_default().insert(name, owners);
+        if self.level() >= AUDITED_LEVEL {
+            self.limit_names(before);
+        }
         true
     }
 }

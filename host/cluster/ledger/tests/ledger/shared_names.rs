@@ -1,4 +1,4 @@
-//! A shared name stays with the first owner that shared it, until the tenant that uses it moves it.
+//! A name means another owner's plugin only after the tenant has chosen that owner, and then stays with it.
 
 use aureole_ledger::commands::{
     ConfigurePlugin, PutTenant, RaiseLevel, RegisterPlugin, RetirePlugin, SharePlugin,
@@ -116,6 +116,9 @@ fn a_stranger_gets_no_name_that_the_customer_knows_however_its_owner_withdraws()
         for owner in ["vendor", "default", "customer"] {
             let mut market = Market::at(LEVEL);
             market.offer(owner, "1.0.0");
+            if owner == "vendor" {
+                market.pin("customer", "1.0.0");
+            }
             if owner == "default" {
                 market.show(owner, "1.0.0", Visibility::Public);
             }
@@ -145,6 +148,7 @@ fn a_name_that_was_public_is_not_free_for_a_stranger() {
 fn a_stranger_with_the_vendors_bytes_neither_rolls_the_name_back_nor_keeps_it_alive() {
     let mut market = Market::at(LEVEL);
     market.offer("vendor", "1.0.0");
+    market.pin("customer", "1.0.0");
     market.offer("vendor", "2.0.0");
     market.offer("stranger", "1.0.0");
     market.pin("stranger", "1.0.0");
@@ -161,6 +165,8 @@ fn a_stranger_with_the_vendors_bytes_neither_rolls_the_name_back_nor_keeps_it_al
 fn the_customer_moves_a_name_to_another_owner_and_then_follows_that_owner() {
     let mut market = Market::at(LEVEL);
     market.offer("stranger", "9.9.9");
+    assert_eq!((market.meaning(), market.knows("9.9.9")), (None, false));
+    market.pin("customer", "9.9.9");
     market.offer("vendor", "1.0.0");
     market.pin("customer", "1.0.0");
     assert_eq!(market.meaning(), Some("1.0.0"));
