@@ -62,6 +62,7 @@ pub fn command(params: &Path, url: Option<&str>, folder: &Path) -> anyhow::Resul
         .current_dir(folder)
         .env("AUREOLE_PARAMS_DIR", params)
         .env("XDG_CACHE_HOME", cache_dir()?)
+        .env("AUREOLE_OWN_KEYS", own_keys())
         .env("AUREOLE_KEY", KEY)
         // No test may use the developer's credentials for registries.
         .env("DOCKER_CONFIG", folder)
@@ -79,6 +80,13 @@ pub fn command(params: &Path, url: Option<&str>, folder: &Path) -> anyhow::Resul
 /// When the build's folder is not found.
 pub fn cache_dir() -> anyhow::Result<PathBuf> {
     Ok(target_dir()?.join("test-cache"))
+}
+
+/// This test's folder of own keys in that cache. Tests that run at once prove different plugins under one name.
+#[must_use]
+pub fn own_keys() -> String {
+    let (process, thread) = (std::process::id(), std::thread::current().id());
+    format!("own-keys/{process}-{thread:?}")
 }
 
 /// Runs a command to its end.

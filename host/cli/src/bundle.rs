@@ -259,7 +259,7 @@ impl Bundle {
     }
 
     /// Writes the bundle's files into a folder, which is made if it is not there. No file of an
-    /// earlier bundle stays.
+    /// earlier bundle stays, and no other file is removed.
     pub(crate) fn write(&self, folder: &Path) -> anyhow::Result<()> {
         fs::create_dir_all(folder)
             .with_context(|| format!("could not create the folder {}", folder.display()))?;
@@ -271,6 +271,18 @@ impl Bundle {
             anyhow::Ok(serde_json::to_string_pretty(&signals)?.replace("\n  ", "\n "))
         });
         let signals = signals.transpose()?;
+        // Only a bundle over BN254 has a `public.json`, with the values of its proof.
+        let had_bundle = folder.join("bundle.json").exists();
+        let earlier = Self::read(folder)
+            .ok()
+            .filter(|it| it.manifest.kzg.is_some());
+        let had_signals = earlier.as_ref().is_some_and(Self::has_own_signals);
+        ensure!(
+            signals.is_none() || earlier.is_some() || !folder.join(PUBLIC_SIGNALS).exists(),
+            "{} has a {PUBLIC_SIGNALS} that is no bundle's, and this one would replace it: move that file, or name \
+             another folder",
+            folder.display()
+        );
         for (name, bytes) in [
             (PUBLIC_SIGNALS, signals.as_deref().map(str::as_bytes)),
             // Without a line end, which ethers and viem refuse.
@@ -284,7 +296,9 @@ impl Bundle {
             let path = folder.join(name);
             let written = match bytes {
                 Some(bytes) => fs::write(&path, bytes),
-                None if path.exists() => fs::remove_file(&path),
+                None if path.exists() && had_bundle && (name != PUBLIC_SIGNALS || had_signals) => {
+                    fs::remove_file(&path)
+                }
                 None => Ok(()),
             };
             written.with_context(|| format!("could not write {}", path.display()))?;
@@ -300,6 +314,16 @@ impl Bundle {
         Ok(numbers.map(|number| number.to_string()).collect())
     }
 
+    /// Whether the folder has a `public.json` with this bundle's public inputs.
+    fn has_own_signals(&self) -> bool {
+        let own = self.decode().and_then(|circuit| self.signals(&circuit));
+        let found = self
+            .public_signals
+            .as_ref()
+            .map(|it| serde_json::from_slice::<Vec<String>>(it));
+        matches!((own, found), (Ok(own), Some(Ok(found))) if own == found)
+    }
+
     /// Says why the bundle's calldata or its `public.json` must not be used, if it has them.
     ///
     /// # Errors
@@ -309,9 +333,7 @@ impl Bundle {
             return Ok(None);
         }
         let circuit = self.decode()?;
-        if let Some(found) = &self.public_signals
-            && serde_json::from_slice::<Vec<String>>(found).ok() != Some(self.signals(&circuit)?)
-        {
+        if self.public_signals.is_some() && !self.has_own_signals() {
             return Ok(Some(format!(
                 "{PUBLIC_SIGNALS} does not hold this bundle's public inputs: get the bundle again, or remove the file"
             )));

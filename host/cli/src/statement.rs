@@ -28,6 +28,23 @@ pub(crate) async fn of_task(client: &Client, task: &rest::Task) -> anyhow::Resul
     Statement::of_circuit(client, circuit).await.lines(&inputs)
 }
 
+/// Asks the node for the presentation of a circuit's plugin.
+pub(crate) async fn presentation(
+    client: &Client,
+    circuit: &rest::Circuit,
+) -> anyhow::Result<Presentation> {
+    let plugin = match client.plugin(&circuit.component, Duration::ZERO).await {
+        // A tenant still reads the circuits of its proofs after their plugin is no longer shared with it.
+        Err(error) if error.problem().is_some_and(|it| it.status() == 404) => {
+            return Ok(Presentation::default());
+        }
+        plugin => plugin?,
+    };
+    Ok(Presentation::of_schema(
+        &plugin.params_schema.unwrap_or_default(),
+    ))
+}
+
 // === impl Statement ===
 
 impl Statement {
@@ -36,11 +53,9 @@ impl Statement {
         let Ok(circuit) = client.circuit(circuit, Duration::ZERO).await else {
             return Self::default();
         };
-        let plugin = client.plugin(&circuit.component, Duration::ZERO).await;
-        let schema = plugin.ok().and_then(|plugin| plugin.params_schema);
         Self {
             order: InputOrder::of_view(&circuit),
-            presentation: Presentation::of_schema(&schema.unwrap_or_default()),
+            presentation: presentation(client, &circuit).await.unwrap_or_default(),
             params: circuit.params,
         }
     }

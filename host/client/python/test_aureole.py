@@ -182,6 +182,8 @@ class Proving(unittest.TestCase):
         self.assertFalse(self.node.verify_file(file, keys=keys, one_of={"root": {1, 2}}))
         with self.assertRaisesRegex(AureoleError, "`keys` is empty"):
             self.node.verify_file(file, keys=[])
+        with self.assertRaisesRegex(TypeError, "check nothing"):
+            self.node.verify_file(file, keys=keys, one_of=None)
         with self.assertRaisesRegex(AureoleError, "no key is published"):
             self.node.verify_file(file, key_name="unpublished")
         with self.assertRaises(TypeError):

@@ -274,6 +274,8 @@ export class Aureole {
   async verifyFile(file, expected) {
     const { circuit, key, keys, keyName, publicInputs = {}, oneOf, signal } =
       only(expected, "circuit", "key", "keys", "keyName", "publicInputs", "oneOf", "signal");
+    const empty = Object.keys(expected).find((name) => name !== "signal" && (expected[name] ?? null) === null);
+    if (empty) throw new TypeError(`${empty} has no value, so it would check nothing: give one, or leave the option out`);
     // JSON would leave such a name out, and then any value would pass.
     const unset = Object.keys(publicInputs).find((name) => publicInputs[name] === undefined);
     if (unset !== undefined) throw new TypeError(`the expected public input "${unset}" is undefined`);

@@ -531,7 +531,10 @@ export interface FileVerdict {
    * trust it.
    */
   trusted_ceremony?: string;
-  /** Whether the proof is valid for the expected key and public inputs, and the key is not revoked. */
+  /**
+   * Whether the proof is valid for the expected key and public inputs, the key is not revoked, and the
+   * request compares all that the plugin requires.
+   */
   valid: boolean;
 }
 
@@ -555,7 +558,8 @@ export interface FileVerifyRequest {
   keys?: string[];
   /**
    * By name, the values of which a public input must have one, such as recent roots. Each value has all
-   * rows of the public input, for one input of the proof. An empty list is an error.
+   * rows of the public input, for one input of the proof. A name such as `root,last_index` takes the
+   * elements of both in each value. An empty list is an error.
    */
   one_of?: Record<string, Elements[]>;
   /** The values that some or all of the public inputs must have. */

@@ -20,7 +20,8 @@ fn circoms_output_becomes_a_plugin_whose_proof_a_contract_accepts() -> anyhow::R
         .run("plugin test shapes.wasm --input shapes.json")?
         .text()?;
     assert!(tested.contains("1 of 1 examples as expected"), "{tested}");
-    user.run("plugin publish shapes.wasm")?.text()?;
+    user.run("plugin publish shapes.wasm --input shapes.json")?
+        .text()?;
     user.prove_as_circom_does("shapes", &r1cs)?;
     let contract = user.json("circuit contract shapes -o Verifier.sol")?;
     verify_on_chain(user.path(), &contract, "shapes")?;

@@ -24,6 +24,9 @@ impl Operator {
     pub(crate) fn new() -> anyhow::Result<Self> {
         let (folder, component) = (tempfile::tempdir()?, plugin("merkle")?);
         fs::write(folder.path().join("merkle.wasm"), &component)?;
+        // These tests are not about the search that `plugin publish` runs.
+        let accepted = "[[accepted]]\nrule = 'not_searched'\nregion = '/leaves'\nplaces = 1\nreason = 'first-party'";
+        fs::write(folder.path().join("audit.toml"), accepted)?;
         let key = cli::aureole(
             None,
             folder.path(),

@@ -60,6 +60,11 @@ async fn write_project(folder: &Path) -> anyhow::Result<()> {
             "app --params params.json --proof proof --nullifier id",
             "it has root, last_index, leaf",
         ),
+        ("app --params params.json --proof proof", "with --nullifier"),
+        (
+            "app --params params.json --proof proof --nullifier leaf --free id",
+            "--free: the circuit has no",
+        ),
         (
             "proof --params params.json --proof proof",
             "not an empty folder",
@@ -70,6 +75,17 @@ async fn write_project(folder: &Path) -> anyhow::Result<()> {
     }
     let written = contract("app --params params.json --proof proof --nullifier leaf")?.text()?;
     assert!(written.contains("the node's key"), "{written}");
+    assert!(
+        written.contains("fixed     root, last_index\nunchecked nothing"),
+        "{written}"
+    );
+    let freed =
+        contract("freed --params params.json --proof proof --nullifier leaf --free lastIndex")?
+            .text()?;
+    assert!(
+        freed.contains("fixed     root\nunchecked last_index"),
+        "{freed}"
+    );
     assert_in_order(&written);
     Ok(())
 }

@@ -23,6 +23,7 @@ mod console;
 mod crash;
 mod cubic;
 mod deadlines;
+mod defaults;
 mod device;
 mod downloads;
 mod evm;

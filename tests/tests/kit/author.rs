@@ -60,6 +60,7 @@ impl Author {
             .env("PATH", format!("{}:{path}", folder.display()))
             .env("AUREOLE_PARAMS_DIR", params_dir()?)
             .env("XDG_CACHE_HOME", aureole_tests::cli::cache_dir()?)
+            .env("AUREOLE_OWN_KEYS", aureole_tests::cli::own_keys())
             .env("CARGO_TARGET_DIR", checkout()?.join("target/guest"))
             .env("AUREOLE_KEY", KEY)
             .env_remove("AUREOLE_URL")

@@ -36,7 +36,20 @@ async fn a_new_plugin_ends_in_a_contract_that_accepts_its_proof_and_reverts_othe
     assert_eq!(of_crate["key_source"], "local");
 
     // Without `--proof`, the project's test has a proof of one of the crate's examples.
-    let project = author.json(&["circuit", "contract", "votes", "--foundry", "example"])?;
+    let project = {
+        let nullifier = of_crate["public_inputs"][0]["name"]
+            .as_str()
+            .unwrap_or_default();
+        author.json(&[
+            "circuit",
+            "contract",
+            "votes",
+            "--foundry",
+            "example",
+            "--nullifier",
+            nullifier,
+        ])?
+    };
     let proof = fs::read(author.path().join("example/test/proof.json"))?;
     let proof: serde_json::Value = serde_json::from_slice(&proof)?;
     let parts =

@@ -39,7 +39,11 @@ fn one_file_binds_each_of_a_customers_balances_to_its_name_asset_and_date() -> a
             "changed.json",
             &file.replace(&format!("{from:?}"), &format!("{to:?}")),
         )?;
-        assert_eq!(code("verify changed.json")?, Some(1), "{to}");
+        assert_eq!(
+            code("verify changed.json --published march")?,
+            Some(1),
+            "{to}"
+        );
     }
 
     let [own, other] = ["1", "2"].map(|last| format!("{last:c>64}"));
@@ -49,7 +53,9 @@ fn one_file_binds_each_of_a_customers_balances_to_its_name_asset_and_date() -> a
     let file = format!("ids/customers/{own}.json");
     for (id, expected) in [(own, 0), (other, 1)] {
         assert_eq!(
-            code(&format!("verify {file} --expect account={id}"))?,
+            code(&format!(
+                "verify {file} --published ids --expect account={id}"
+            ))?,
             Some(expected)
         );
     }
@@ -77,10 +83,15 @@ fn a_second_run_proves_only_what_is_missing_and_refuses_a_changed_list() -> anyh
     assert_eq!(result["proved_now"], 1);
     assert_eq!(fs::read(&ada)?, before);
     let root = result["root"].as_str().unwrap_or_default();
-    aureole(&custodian, &format!("verify {bob} --expect root={root}"))?.text()?;
+    let compared = format!("verify {bob} --expect root={root} --expect total=11050.57");
+    aureole(&custodian, &compared)?.text()?;
+    for alone in ["", " --expect account=bob@example.org", " --on-node"] {
+        let ran = aureole(&custodian, &format!("verify {bob}{alone}"))?;
+        assert!(ran.stdout.starts_with("NOT verified"), "{ran:?}");
+    }
     let other = aureole(
         &custodian,
-        &format!("verify {bob} --expect account=ada@example.org"),
+        &format!("verify {bob} --published december --expect account=ada@example.org"),
     )?;
     assert_eq!(other.code, Some(1), "{other:?}");
 

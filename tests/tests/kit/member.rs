@@ -235,13 +235,13 @@ fn the_contract_accepts_a_claim_once_and_only_in_its_group_and_scope() -> anyhow
             &format!(
                 "aureole member input ada.secret --group {group} --scope {scope} --message 1 |
                      aureole prove member-evm --input - -o {name}-claim
-                 aureole circuit contract member-evm --on-node --foundry {name} --proof {name}-claim
+                 aureole circuit contract member-evm --on-node --foundry {name} --proof {name}-claim --nullifier nullifier
                  cp {name}/test/proof.json app/test/proof.json"
             ),
         )?;
         let tested = ran(forge(&app)?.arg("test"))?.stdout;
         assert!(
-            tested.contains("[FAIL: OtherGroupOrScope()]"),
+            tested.contains("[FAIL: OtherFixedInput()]"),
             "{name}: {tested}"
         );
     }

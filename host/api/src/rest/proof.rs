@@ -123,7 +123,8 @@ pub struct VerifyFileRequest {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub public_inputs: PublicInputs,
     /// By name, the values of which a public input must have one, such as recent roots. Each value has all rows of
-    /// the public input, for one input of the proof. An empty list is an error.
+    /// the public input, for one input of the proof. A name such as `root,last_index` takes the elements of both in
+    /// each value. An empty list is an error.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub one_of: BTreeMap<String, Vec<Elements>>,
 }
@@ -133,7 +134,8 @@ pub struct VerifyFileRequest {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[non_exhaustive]
 pub struct FileVerdict {
-    /// Whether the proof is valid for the expected key and public inputs, and the key is not revoked.
+    /// Whether the proof is valid for the expected key and public inputs, the key is not revoked, and the request
+    /// compares all that the plugin requires.
     pub valid: bool,
     /// Why it is not valid.
     #[serde(default, skip_serializing_if = "Option::is_none")]

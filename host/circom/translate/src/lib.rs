@@ -21,6 +21,7 @@ mod system;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::io::BufRead;
 
 use aureole_circom_check::{Certificate, R1cs};
@@ -52,6 +53,10 @@ pub struct Sources<'a> {
     pub name: &'a str,
     /// The plugin's version.
     pub version: &'a str,
+    /// The names that the author has chosen for public signals.
+    pub public_names: &'a BTreeMap<String, String>,
+    /// Whether proof files get receipts, which name their tasks.
+    pub has_receipts: bool,
 }
 
 /// A plugin's core module, and the argument that its circuit implies the R1CS.
@@ -79,7 +84,7 @@ pub enum Error {
 pub fn translate(sources: Sources<'_>, progress: &dyn Fn(&str)) -> Result<Translated, Error> {
     let r1cs = sources.r1cs;
     progress("reading the signals");
-    let mut signals = Signals::read(sources.sym, r1cs).map_err(Error::Sym)?;
+    let mut signals = Signals::read(sources.sym, r1cs, sources.public_names).map_err(Error::Sym)?;
     let circom = WitnessModule::read(sources.witness_module, r1cs, &signals.inputs);
     let circom = circom.map_err(Error::Module)?;
     signals.names.templates = circom.template_names();
@@ -93,11 +98,12 @@ pub fn translate(sources: Sources<'_>, progress: &dyn Fn(&str)) -> Result<Transl
     let tables = Tables {
         name: sources.name.to_owned(),
         version: sources.version.to_owned(),
+        // A node knows a circuit from circom by the first words.
         summary: format!(
             "A circuit from circom with {} constraints, in translation {TRANSLATION}.",
             r1cs.constraint_count
         ),
-        input_schema: schema::of_inputs(&signals.inputs, r1cs),
+        input_schema: schema::of_inputs(&signals.inputs, r1cs, sources.has_receipts),
         public_signals: signals.public,
         inputs: Packed::new(&signals.inputs),
         layout,

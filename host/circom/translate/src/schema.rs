@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 /// A node takes no longer schema.
 const BYTES_MAX: usize = 64 << 10;
 
-pub(crate) fn of_inputs(inputs: &[Input], r1cs: &R1cs) -> String {
+pub(crate) fn of_inputs(inputs: &[Input], r1cs: &R1cs, has_receipts: bool) -> String {
     // `x-direct` tells the search for missing constraints that an input without a cell is in no constraint.
     let is_direct = !may_have_substituted_inputs(r1cs);
     let mut properties = Map::new();
@@ -46,12 +46,18 @@ pub(crate) fn of_inputs(inputs: &[Input], r1cs: &R1cs) -> String {
             "bus": other_form(&["string", "integer", "boolean", "array", "object"]),
         },
     });
-    let schema = schema.to_string();
-    if schema.len() > BYTES_MAX {
-        return json!({"type": "object", "description": "The circuit's input signals.", "x-direct": is_direct})
-            .to_string();
+    let short = json!({"type": "object", "description": "The circuit's input signals.", "x-direct": is_direct});
+    let [whole, short] = [schema, short].map(|mut schema| {
+        if has_receipts {
+            schema["x-aureole-anonymous"] = false.into();
+        }
+        schema.to_string()
+    });
+    if whole.len() > BYTES_MAX {
+        short
+    } else {
+        whole
     }
-    schema
 }
 
 /// `--O2` solves each linear constraint for a private signal, which may be an input. The other levels drop an input

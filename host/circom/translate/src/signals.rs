@@ -3,15 +3,13 @@
 //! The labels count the outputs, the public inputs and the private inputs of the main component first. A signal that
 //! circom has optimised away has the wire -1.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read as _};
 
 use aureole_circom_check::R1cs;
 use aureole_circom_tables::{Input, Names, PublicSignal};
 use aureole_ir::Limits;
-
-/// A public input's name has at most 63 characters. This leaves room to tell equal names apart.
-const PUBLIC_NAME_MAX: usize = 58;
+use aureole_proof_file::public_name;
 
 /// Why a file is refused. Each text continues a sentence that begins with the file's name.
 #[derive(Debug, thiserror::Error)]
@@ -32,6 +30,20 @@ pub enum SymError {
         "is cut short, or from another compilation than the R1CS: compile once with `--r1cs --wasm --sym`"
     )]
     Cut,
+    /// One name would stand for two signals.
+    #[error(
+        "has the public signals `{}` and `{}`, which could both be called `{name}`: give each a new name with \
+         --public-name SIGNAL=NAME", signals[0], signals[1]
+    )]
+    SameName {
+        /// In circom's spelling.
+        signals: [String; 2],
+        /// The name of the public input.
+        name: String,
+    },
+    /// A name was chosen for a signal that has none of its own.
+    #[error("has no public signal `{0}` that --public-name could name")]
+    NotPublic(String),
 }
 
 /// What the plugin needs of the file.
@@ -59,7 +71,11 @@ struct Inputs {
 }
 
 impl Signals {
-    pub(crate) fn read(mut file: impl BufRead, r1cs: &R1cs) -> Result<Self, SymError> {
+    pub(crate) fn read(
+        mut file: impl BufRead,
+        r1cs: &R1cs,
+        public_names: &BTreeMap<String, String>,
+    ) -> Result<Self, SymError> {
         let last_public = u64::from(r1cs.public_signals());
         let last_input = last_public + u64::from(r1cs.private_inputs);
         let mut names = Names::default();
@@ -102,7 +118,7 @@ impl Signals {
         Ok(Self {
             names,
             inputs: inputs.list,
-            public: public_signals(public),
+            public: public_signals(public, public_names)?,
         })
     }
 }
@@ -168,62 +184,85 @@ impl Inputs {
 }
 
 /// Gives each signal a name that a public input may have. The last name takes all signals that have no room for one.
-fn public_signals(mut signals: Vec<(String, u32)>) -> Vec<PublicSignal> {
+fn public_signals(
+    mut signals: Vec<(String, u32)>,
+    chosen: &BTreeMap<String, String>,
+) -> Result<Vec<PublicSignal>, SymError> {
     let names_max = Limits::default().public_inputs_max as usize;
     let further = if signals.len() > names_max {
         signals.split_off(names_max - 1)
     } else {
         Vec::new()
     };
-    let mut taken = BTreeSet::new();
-    let mut public = |wanted: &str, summary, size| {
-        let mut name = snake_case(wanted);
-        let plain_length = name.len();
-        for number in 2.. {
-            if taken.insert(name.clone()) {
-                break;
-            }
-            name = format!("{}_{number}", &name[..plain_length]);
-        }
+    if let Some(unknown) = chosen
+        .keys()
+        .find(|it| signals.iter().all(|(signal, _)| signal != *it))
+    {
+        return Err(SymError::NotPublic(unknown.clone()));
+    }
+    let mut all = Vec::from_iter(signals.iter().map(|(signal, size)| {
         PublicSignal {
-            name,
-            summary,
-            size,
+            name: chosen
+                .get(signal)
+                .cloned()
+                .unwrap_or_else(|| public_name(signal)),
+            summary: format!("The signal `{signal}`."),
+            size: *size,
         }
-    };
-    let own = signals
-        .iter()
-        .map(|(name, size)| public(name, format!("The signal `{name}`."), *size));
-    let mut all = Vec::from_iter(own);
+    }));
     if let Some((first, _)) = further.first() {
-        let size = further.iter().map(|(_, size)| size).sum();
-        all.push(public(
-            "further",
-            format!("The signal `{first}` and all after it."),
-            size,
-        ));
-    }
-    all
-}
-
-/// `merkleRoot` becomes `merkle_root`. The names are a part of the circuit's digest, so this must never change.
-fn snake_case(signal: &str) -> String {
-    let mut name = String::new();
-    if !signal.starts_with(|first: char| first.is_ascii_alphabetic()) {
-        name.push('s');
-    }
-    let mut follows_word = false;
-    for character in signal.chars() {
-        if character.is_ascii_uppercase() && follows_word {
-            name.push('_');
-        }
-        follows_word = character.is_ascii_lowercase() || character.is_ascii_digit();
-        name.push(if character.is_ascii_alphanumeric() {
-            character.to_ascii_lowercase()
-        } else {
-            '_'
+        all.push(PublicSignal {
+            name: "further".to_owned(),
+            summary: format!("The signal `{first}` and all after it."),
+            size: further.iter().map(|(_, size)| size).sum(),
         });
     }
-    name.truncate(PUBLIC_NAME_MAX);
-    name
+    // Verifiers take a signal's own spelling too, so that must not lead to another signal either.
+    for (at, (signal, _)) in signals.iter().enumerate() {
+        let own = [all[at].name.clone(), public_name(signal)];
+        if let Some(other) =
+            (0..all.len()).find(|&other| other != at && own.contains(&all[other].name))
+        {
+            return Err(SymError::SameName {
+                signals: [
+                    signal,
+                    signals.get(other).map_or(&all[other].name, |it| &it.0),
+                ]
+                .map(String::clone),
+                name: all[other].name.clone(),
+            });
+        }
+    }
+    Ok(all)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_name_and_no_signals_own_spelling_stands_for_two_signals() {
+        for (signals, chosen, names) in [
+            ("merkleRoot scope", "", Some("merkle_root scope")),
+            ("N n", "", None),
+            ("merkleRoot merkle_root", "", None),
+            ("N n", "N=big_n", None),
+            ("N n", "N=big_n n=small_n", Some("big_n small_n")),
+            ("a b", "a=b b=a", None),
+            ("a", "b=c", None),
+        ] {
+            let pairs = chosen.split(' ').filter_map(|pair| pair.split_once('='));
+            let chosen = pairs
+                .map(|(signal, name)| (signal.to_owned(), name.to_owned()))
+                .collect();
+            let named = public_signals(
+                signals.split(' ').map(|it| (it.to_owned(), 1)).collect(),
+                &chosen,
+            );
+            let named = named
+                .ok()
+                .map(|all| Vec::from_iter(all.into_iter().map(|it| it.name)).join(" "));
+            assert_eq!(named.as_deref(), names, "{signals} with {chosen:?}");
+        }
+    }
 }

@@ -30,16 +30,20 @@ pub(crate) struct Contract {
     #[arg(long)]
     pub(crate) on_node: bool,
     /// File for the contract
-    #[arg(short = 'o', long = "out", value_name = "FILE.sol", required_unless_present = "foundry", conflicts_with_all = ["foundry", "proof", "nullifier"])]
+    #[arg(short = 'o', long = "out", value_name = "FILE.sol", required_unless_present = "foundry", conflicts_with_all = ["foundry", "proof", "nullifier", "free"])]
     pub(crate) out: Option<PathBuf>,
     /// Write a Foundry project: the contract, an application, a deploy script and a test
     #[arg(long, value_name = "DIR")]
     pub(crate) foundry: Option<PathBuf>,
-    /// Bundle with the proof for the project's test. The application accepts only its `root`, `last_index` and `scope`.
+    /// Bundle with the proof for the project's test. The application accepts only its public inputs, but for the
+    /// nullifier and those of --free.
     /// Default: a proof of the crate's first example
     #[arg(long, value_name = "DIR")]
     pub(crate) proof: Option<PathBuf>,
-    /// Public input that the project's application accepts once. Default: `nullifier`, or else all together
+    /// Public input that the project's application accepts once; --foundry needs it
     #[arg(long, value_name = "NAME")]
     pub(crate) nullifier: Option<String>,
+    /// Public inputs that may have any value in the application, such as a message
+    #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
+    pub(crate) free: Vec<String>,
 }

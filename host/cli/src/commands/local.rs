@@ -102,7 +102,8 @@ pub(crate) async fn prove(
         circuit_digest: &recording.circuit.digest().to_string(),
         key_digest: &prepared.key_digest,
     };
-    key.note();
+    let presentation = Presentation::of_schema(&recorded.description().params_schema);
+    key.note(&presentation);
 
     let mut manifest = Manifest::new(
         plugin,
@@ -114,7 +115,7 @@ pub(crate) async fn prove(
     manifest.order = order.clone();
     let statement = Statement {
         order,
-        presentation: Presentation::of_schema(&recorded.description().params_schema),
+        presentation,
         params: recording.params.clone(),
     };
     let stated = statement.lines(&of_each_input(&manifest.public_inputs, count.or(Some(1))))?;

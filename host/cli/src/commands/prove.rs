@@ -18,7 +18,8 @@ use crate::host::check_contract;
 use crate::inputs::{self, Inputs, Lines};
 use crate::order::InputOrder;
 use crate::output::Output;
-use crate::own_keys::PluginKey;
+use crate::own_keys::{self, PluginKey};
+use crate::statement;
 use crate::{only_ceremony, print};
 
 /// How long `--example` waits for a plugin that is still being inspected.
@@ -107,7 +108,7 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
         circuit_digest: circuit.circuit_digest.as_deref().unwrap_or_default(),
         key_digest: circuit.key_digest.as_deref().unwrap_or_default(),
     };
-    key.note();
+    key.note(&statement::presentation(&client, &circuit).await?);
     let contract = circuit
         .contract
         .filter(|_| for_evm && context.output == Output::Text);
@@ -230,6 +231,9 @@ pub(super) async fn download(
             .collect(),
     );
     manifest.order = order;
+    if let Some(revoked) = &downloaded.revoked {
+        own_keys::forget(&revoked.key_digest)?;
+    }
     manifest.revoked = downloaded.revoked;
     manifest.kzg = kzg;
     let bundle = Bundle {

@@ -178,7 +178,10 @@ fn is_of(receipt: &Receipt, bundle: &Bundle) -> anyhow::Result<()> {
         );
         Ok(())
     };
-    same("proof", Digest::of(&bundle.proof).to_string(), &leaf.proof)?;
+    let proof = Digest::of(&bundle.proof);
+    if !receipt.is_of_proof(&proof) {
+        same("proof", proof.to_string(), &leaf.proof)?;
+    }
     let circuit = bundle.decode()?;
     same(
         "circuit",

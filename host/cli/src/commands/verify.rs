@@ -27,10 +27,6 @@ use crate::print;
 const UNKNOWN_KEY: &str = "the key is unknown, and a circuit of the sender's choice can show any value: get the key's \
                            digest from the circuit's author, and give it with --key";
 
-/// Why a proof of `member` does not pass by itself.
-const UNKNOWN_GROUP: &str = "anybody can prove membership in a group of their own: give the ballot or the group with \
-                             --published, or its `root`, `last_index` and `scope` with --expect";
-
 /// Bytes of output that wait in memory for the last verdict. A temporary file takes more: thousands of verdicts in JSON.
 const OUTPUT_BYTES_IN_MEMORY: usize = 32 << 20;
 
@@ -119,6 +115,10 @@ fn show(
         };
         one.file = path.display().to_string();
         keys.complete(&mut one);
+        // Only a node's word counts, because a file's sender could revoke any key.
+        if let Some(revoked) = one.revoked.as_ref().filter(|_| options.on_node) {
+            crate::own_keys::forget(&revoked.key_digest)?;
+        }
         anyhow::Ok(one)
     });
     if options.bundles.len() > 1 {

@@ -37,6 +37,7 @@ pub(crate) async fn run(context: &Context, verb: VerifyingKey) -> anyhow::Result
         }
         VerifyingKey::Revoke { circuit, reason } => {
             let revoked = client()?.revoke_verifying_key(&circuit, &reason).await?;
+            crate::own_keys::forget(&revoked.key_digest)?;
             print::result(context.output, &revoked, circuit_key)
         }
     }

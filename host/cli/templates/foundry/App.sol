@@ -5,7 +5,7 @@ import {IVerifier} from "./Verifier.sol";
 
 /// Accepts each nullifier once. A prover can make many proofs of one statement, so never store a proof's hash.
 ///
-/// If the circuit has a `root`, a `last_index` or a `scope`, it must be that of the proof in `test/proof.json`.
+/// Each public input that has a constant below must have that value, which is from the proof in `test/proof.json`.
 ///
 /// Before you use it: compare the other public inputs with your state, such as an amount. Anybody can copy a
 /// pending proof, so make the beneficiary a public input and do not rely on `msg.sender`.
@@ -13,7 +13,7 @@ contract App {
     /// The statements in one proof, and the public inputs of each.
     uint256 private constant STATEMENTS = %STATEMENTS%;
     uint256 private constant INPUTS = %INPUTS%;
-    /// The nullifier is the hash of %NULLIFIER%.
+    /// The nullifier is the hash of the public input `%NULLIFIER%`.
     uint256 private constant NULLIFIER_START = %START%;
     uint256 private constant NULLIFIER_END = %END%;%CONSTANTS%
 
@@ -23,7 +23,7 @@ contract App {
     event Spent(bytes32 indexed nullifier);
 
     error InvalidProof();
-    error OtherGroupOrScope();
+    error OtherFixedInput();
     error AlreadySpent();
 
     constructor(IVerifier verifier) {

@@ -106,6 +106,18 @@ def instant(value: Any) -> Any:
     return value
 
 
+UNSET: Any = ...
+"""The default of an option that switches a check on."""
+
+
+def named(**checks: Any) -> dict[str, Any]:
+    """The checks that the caller has named. `None`, as from a missing variable, must not switch one off."""
+    for name, value in checks.items():
+        if value is None:
+            raise TypeError(f"`{name}` is None, so it would check nothing: give a value, or leave it out")
+    return {name: value for name, value in checks.items() if value is not UNSET}
+
+
 def given(**fields: Any) -> dict[str, Any]:
     """The fields that have a value."""
     return {name: value for name, value in fields.items() if value is not None}

@@ -551,7 +551,8 @@ class FileVerdict(Document):
     """The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to
     trust it."""
     valid: bool
-    """Whether the proof is valid for the expected key and public inputs, and the key is not revoked."""
+    """Whether the proof is valid for the expected key and public inputs, the key is not revoked, and the
+    request compares all that the plugin requires."""
 
     def __bool__(self) -> bool:
         return self.get("valid") is True
@@ -575,7 +576,8 @@ class FileVerifyRequest(_FileVerifyRequestRequired, total=False):
     """In place of `circuit` and `key`: the digests of the keys to accept. An empty list is an error."""
     one_of: Mapping[str, Sequence[Elements]] | None
     """By name, the values of which a public input must have one, such as recent roots. Each value has
-    all rows of the public input, for one input of the proof. An empty list is an error."""
+    all rows of the public input, for one input of the proof. A name such as `root,last_index` takes
+    the elements of both in each value. An empty list is an error."""
     public_inputs: Mapping[str, Elements] | None
     """The values that some or all of the public inputs must have."""
 

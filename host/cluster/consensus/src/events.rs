@@ -94,6 +94,7 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::EraseTask { .. }
         | Command::Audited { .. }
         | Command::NoteHalo2Key { .. }
+        | Command::NoteAnonymous { .. }
         | Command::ForgetErased { .. }
         | Command::ReserveWorker { .. }
         | Command::CreateWebhook { .. }

@@ -27,6 +27,14 @@ impl Handle<GetContract> for Desk {
             );
             return Err(Problem::new(codes::circuit::NO_CONTRACT, detail));
         }
+        // A deployed contract never learns of a revocation.
+        if let Some(revoked) = self.revocation_of(&facts.key_digest) {
+            let detail = format!(
+                "the key of circuit {circuit} was revoked at {}, so it gets no contract: {}",
+                revoked.at, revoked.reason
+            );
+            return Err(Problem::new(codes::verifying_key::REVOKED, detail));
+        }
         let written = self.verifications.contract(&caller.tenant, &facts);
         let aureole_worker_engine::Contract {
             solidity,

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use aureole_api::codes::proof::FILE_TOO_LARGE;
 use aureole_api::{Problem, ceremony, codes, rest};
-use aureole_ledger::{CircuitFacts, CircuitId, Digest};
+use aureole_ledger::commands::NoteAnonymous;
+use aureole_ledger::{AUDITED_LEVEL, CircuitFacts, CircuitId, Digest};
 use aureole_proof_file::limits::CIRCUIT_BYTES_MAX;
 use aureole_proof_file::{Bytes, CircuitBytes, Presentation, ProofFile, PublicInput, Revocation};
 use aureole_store::DepotError;
@@ -108,9 +109,12 @@ impl Handle<GetProofFile> for Desk {
 fn is_anonymous(description: &Value) -> bool {
     let declared = ["params_schema", "input_schema"].map(|it| &description[it][ANONYMOUS]);
     match declared {
-        // The released components of these two plugins are older than the keyword.
+        // The released components of these two plugins are older than the keyword. A circom circuit cannot have it,
+        // so its build adds it only to ask for receipts.
         [Value::Null, Value::Null] => {
+            let summary = description["summary"].as_str().unwrap_or_default();
             matches!(description["name"].as_str(), Some("member" | "member-evm"))
+                || summary.starts_with("A circuit from circom with ")
         }
         // A slip such as "true" in quotes must not expose anybody.
         _ => declared.iter().any(|it| !it.is_null() && **it != false),
@@ -118,8 +122,22 @@ fn is_anonymous(description: &Value) -> bool {
 }
 
 impl Desk {
+    /// Tells the ledger that a circuit's plugin is anonymous, before that plugin's first task.
+    pub(crate) async fn note_if_anonymous(&self, circuit: &CircuitId) -> Result<(), Problem> {
+        let unnoted = self.coordinator.read(|state| {
+            let plugin = state.circuit(circuit)?.plugin;
+            (state.level() >= AUDITED_LEVEL && !state.is_anonymous(&plugin)).then_some(plugin)
+        });
+        if let Some(component) = unnoted
+            && is_anonymous(&*self.description_of(&component).await?)
+        {
+            let _ = self.propose(NoteAnonymous { component }).await?;
+        }
+        Ok(())
+    }
+
     /// Returns what a plugin says about itself, or null if the ledger lacks that.
-    async fn description_of(&self, plugin: &Digest) -> Result<Arc<Value>, Problem> {
+    pub(crate) async fn description_of(&self, plugin: &Digest) -> Result<Arc<Value>, Problem> {
         let description = self
             .coordinator
             .read(|state| Some(state.plugin(plugin)?.facts.as_ref()?.description));

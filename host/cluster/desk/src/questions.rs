@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use aureole_api::{Problem, ceremony, codes, rest};
 use aureole_coordinator::{Claim, Verdict};
 use aureole_ir::{Field, FieldElement};
+use aureole_proof_file::Compared;
 use aureole_verbs::{
     Expected, Statement, StatementField, Verb, VerifyFile, VerifyProof, VerifyProofs,
 };
@@ -91,6 +92,16 @@ impl Question for VerifyFile {
         (answer.forgeable, answer.trusted_ceremony) = (verdict.forgeable, verdict.trusted_ceremony);
         answer.circuit = statement.circuit.to_string();
         answer.key_digest = statement.facts.key_digest.to_string();
+        let compared = Compared {
+            exactly: self.expected_inputs.keys().map(String::as_str).collect(),
+            lists: self.lists.iter().map(String::as_str).collect(),
+        };
+        if let Some(why) = statement.compare.unmet(&compared).filter(|_| answer.valid) {
+            answer.valid = false;
+            answer.reason = Some(format!(
+                "the proof verifies, but {why}, in `public_inputs` or `one_of`"
+            ));
+        }
         if answer.valid {
             for (name, values) in &self.claim.public_inputs {
                 let values = rest::Elements::from_big_endian(values);

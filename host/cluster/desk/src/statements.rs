@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use aureole_api::{Problem, ceremony, codes};
 use aureole_ir::Field;
 use aureole_ledger::{CircuitId, CircuitState, Digest, TenantId};
+use aureole_proof_file::{Comparisons, Presentation};
 use aureole_verbs::{
     Caller, Expected, GetStatement, Statement, StatementField, Verb, VerifyFile, VerifyProof,
     VerifyProofs,
@@ -88,7 +89,17 @@ impl Desk {
         // The view must be of these facts, even if the ledger has changed between the two reads.
         record.state = CircuitState::Ready(facts);
         let view = self.circuit_view(&record).await?;
+        let description = self.description_of(&record.plugin).await?;
+        let mut compare = Presentation::of_schema(&description["params_schema"]).compare;
+        if compare.is_empty() {
+            let has_input = |name: &str| view.public_inputs.iter().any(|it| it.name == name);
+            compare = Comparisons::of_first_party(
+                description["name"].as_str().unwrap_or_default(),
+                has_input,
+            );
+        }
         Ok(Statement {
+            compare,
             circuit,
             facts,
             field: match field(&view) {
@@ -106,14 +117,22 @@ impl Desk {
 
     /// Finds a circuit for a single input that has this key, among those that the caller sees.
     async fn circuit_with_key(&self, caller: &Caller, key: Digest) -> Result<CircuitId, Problem> {
-        let found: Vec<_> = self.coordinator.read(|state| {
+        let mut found: Vec<_> = self.coordinator.read(|state| {
             state
                 .circuits_with_key(key)
                 .filter(|it| reads(state, caller, it))
-                .map(|it| (it.id, it.params))
+                .map(|it| {
+                    let plugin = state.plugin(&it.plugin);
+                    let is_public = plugin.is_some_and(|plugin| plugin.is_public());
+                    let is_own =
+                        plugin.is_some_and(|plugin| plugin.holders.contains_key(&caller.tenant));
+                    (!is_public && !is_own, it.id, it.params)
+                })
                 .collect()
         });
-        for (circuit, params) in found {
+        // A stranger can share a plugin that has the same key, and declares no comparisons.
+        found.sort_by_key(|(is_shared, ..)| *is_shared);
+        for (_, circuit, params) in found {
             if self.documents.inputs(&params).await?.is_none() {
                 return Ok(circuit);
             }

@@ -172,6 +172,7 @@ impl Desk {
         let circuit = self.ensure_circuit(caller, &resolved).await?;
         self.admit_proof(caller, &circuit)?;
         let plain = self.check_input(caller, &circuit, plain, subject).await?;
+        self.note_if_anonymous(&circuit).await?;
         self.admit_deadline(deadline)?;
         let input_bytes = plain.len() as u64;
         let incoming = Incoming::Input {

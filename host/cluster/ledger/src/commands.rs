@@ -58,6 +58,7 @@ pub use self::endings::{
 pub use self::erasures::{EraseTask, ForgetErased};
 pub use self::halo2_keys::NoteHalo2Key;
 pub use self::holders::{DismissMember, NoteMember, NoteReplaced};
+pub use self::log::NoteAnonymous;
 pub use self::measured::{CompleteMeasured, FailMeasured};
 pub use self::offers::OfferKey;
 pub use self::plugins::{RegisterPlugin, SignPlugin};
@@ -229,6 +230,7 @@ commands! {
         SubmitAs at labelled.submit.now,
         Audited at now,
         NoteHalo2Key,
+        NoteAnonymous,
     ]
 }
 

@@ -19,8 +19,8 @@ pub const RESTORE_LEVEL: u32 = 13;
 /// names have a limit.
 pub const ROOM_LEVEL: u32 = 14;
 
-/// The level from which erasures and webhooks are audited, a task knows its submitter, and the copies of the history
-/// expire and heal together.
+/// The level from which erasures and webhooks are audited, a task knows its submitter, the copies of the history
+/// expire and heal together, a share gives no name, and anonymous proofs are hidden in the log of proofs.
 pub const AUDITED_LEVEL: u32 = 15;
 
 // === impl ArchiveMark ===

@@ -117,7 +117,7 @@ impl PluginRecord {
     }
 
     /// Says whether any owner has made the plugin public.
-    pub(crate) fn is_public(&self) -> bool {
+    pub fn is_public(&self) -> bool {
         self.holders
             .values()
             .any(|shown| *shown == Visibility::Public)

@@ -151,6 +151,8 @@ pub(crate) struct Facts {
     pub(crate) submitters: BTreeMap<TaskId, crate::Submitter>,
     /// The digests of halo2's own keys, by the circuits' key digests.
     pub(crate) halo2_keys: BTreeMap<Digest, Digest>,
+    /// The plugins whose leaves hide the digests of their proofs.
+    pub(crate) anonymous: std::collections::BTreeSet<Digest>,
 }
 
 /// The ledger's state: everything that was ever accepted and not forgotten.

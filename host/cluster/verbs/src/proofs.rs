@@ -39,6 +39,9 @@ pub struct VerifyFile {
     /// The public inputs that the caller has named, as in a [`Claim`].
     #[serde(with = "elements")]
     pub expected_inputs: BTreeMap<String, Vec<[u8; 32]>>,
+    /// The names of the lists of values that the gateway compares itself.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lists: Vec<String>,
     /// The key that the file names. It is only compared with the expected one.
     pub file_key: Digest,
     /// The number of inputs that the file names.
@@ -75,6 +78,9 @@ pub struct Statement {
     pub field: StatementField,
     /// Its public inputs, in order.
     pub public_inputs: Vec<PublicInput>,
+    /// Those of them that a recipient of a proof file must compare. A leader of 0.2.0 names none.
+    #[serde(default)]
+    pub compare: aureole_proof_file::Comparisons,
     /// The number of inputs, if it proves them together.
     pub inputs: Option<u32>,
     /// The ceremony that it names.

@@ -63,7 +63,8 @@ export async function load(component, options) {
 }
 
 /** @type {(component: Source, options: Options) => Plan} */
-function planOf(component, { digest, key, params, setup, signal: _signal, onProgress: _onProgress, ...limits }) {
+function planOf(component, options) {
+  const { digest, key, params, setup, signal: _signal, onProgress: _onProgress, ...limits } = options;
   // A prover that starts again after a cancelled proof loads neither a second time.
   /** @type {{ component?: Promise<Bytes>, setup?: Promise<Bytes> }} */
   const files = {};
@@ -77,7 +78,7 @@ function planOf(component, { digest, key, params, setup, signal: _signal, onProg
       })),
     module: moduleFor,
     digest: hexOf(digest, "`digest` must be the component's SHA-256 in 64 hex digits, which `aureole plugin build` prints"),
-    key: key === undefined ? key : hexOf(key, "`key` must be the verifying key's digest in 64 hex digits"),
+    key: !("key" in options) ? undefined : hexOf(key ?? "", "`key` must be the verifying key's digest in 64 hex digits"),
     params: params === undefined ? params : textOf(params),
     limits,
   };

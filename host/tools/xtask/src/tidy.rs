@@ -73,7 +73,14 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/circom/adapter", &["ir", "sdk", "circom-tables"]),
     (
         "host/circom/translate",
-        &["ir", "bn254", "circom-check", "circom-tables", "text"],
+        &[
+            "ir",
+            "bn254",
+            "circom-check",
+            "circom-tables",
+            "proof-file",
+            "text",
+        ],
     ),
     ("host/sandbox/schema", &["ir"]),
     ("host/tools/features", &[]),
@@ -201,7 +208,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "worker-engine",
         ],
     ),
-    ("host/cluster/verbs", &["ledger", "api"]),
+    ("host/cluster/verbs", &["ledger", "api", "proof-file"]),
     (
         "host/cluster/gateway",
         &[
@@ -209,6 +216,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "ledger",
             "api",
             "telemetry",
+            "proof-file",
             "text",
             "verbs",
             "verify-page",

@@ -76,8 +76,9 @@ function answer({ outcome, reason, trust, first_party, published }) {
   const claims = (first_party?.claims ?? []).map((claim) => element("p.claim", claim));
   if (published === "not_compared") {
     const why = `The proof holds under ${key}, but its sender may have made up the list or the group.`;
+    const advice = element("p", `Do not accept it yet: ${reason?.message}.`);
     const next = button("Choose the published file", () => byId("published").click());
-    return element("section.answer.not_compared", element("h2", "Not yet compared with what was published"), ...claims, element("p", why), next);
+    return element("section.answer.not_compared", element("h2", "Not yet compared with what was published"), ...claims, element("p", why), advice, next);
   }
   const holds = `The proof holds under ${key}${published ? ", and has the published values" : ""}.`;
   return element(section, element("h2", "Verified"), ...claims, element("p", holds));
@@ -93,10 +94,10 @@ function values({ outcome, inputs }) {
 }
 
 /** @param {Verdict} verdict */
-function checks({ key_digest, trust, first_party, expected, published, ceremony, receipt }) {
+function checks({ key_digest, key_file_digest, trust, first_party, expected, published, ceremony, receipt }) {
   const params = JSON.stringify(first_party?.params);
   const checked = list("What this page checked", [
-    `The proof fits these values and the key ${key_digest}.`,
+    `The proof fits these values and the key ${key_file_digest ? `file ${key_file_digest}` : key_digest}.`,
     trust === "named" && "That key is one that you named.",
     first_party && `That key belongs to the plugin “${first_party.plugin}”${params === "{}" ? "" : ` with the parameters ${params}`}.`,
     ...expected.map(({ name, value }) => `${name} is ${value}, as you expected.`),

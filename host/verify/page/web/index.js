@@ -14,6 +14,9 @@ const timers = node?.getBuiltinModule("node:timers") ?? globalThis;
 /** A worker ends and frees its memory after so long without a call. Making a key again takes about a second. */
 const IDLE_MILLISECONDS = 5 * 60_000;
 
+/** The options that switch no check on. */
+const HARMLESS_IF_UNSET = ["signal", "maxWork", "filesUrl", "ceremonies"];
+
 /** The empty element of the page that takes a proof file. */
 const PLACE = '<script type="text/plain" id="proof">';
 
@@ -49,6 +52,12 @@ export function useFiles(module, worker) {
  * @returns {Promise<Verdict>}
  */
 export async function verify(file, options = {}) {
+  // Such as a promise that was not awaited, whose checks would all be lost.
+  if (Object.prototype.toString.call(options) !== "[object Object]") throw new TypeError("the options must be an object, such as { key }");
+  for (const [name, value] of Object.entries(options)) {
+    const isEmpty = value === undefined || value === null || (name === "logKeys" && /** @type {unknown[]} */ (value).length === 0);
+    if (isEmpty && !HARMLESS_IF_UNSET.includes(name)) throw new TypeError(`\`${name}\` has no value, so it would check nothing: give one, or leave the option out`);
+  }
   const { signal, published, keyFile, maxWork, filesUrl, ...wanted } = options;
   if (maxWork !== undefined && !(maxWork > 0)) throw new TypeError("`maxWork` must be a number of seconds above 0");
   const demands = recipientOf(wanted);

@@ -12,7 +12,7 @@ export interface Options {
   keyFile?: ProofFile | ProofFile[];
   /** Values that the public inputs must have, by name. An array is the rows of one value. Amounts are in whole units, as a verdict shows them. */
   expect?: Record<string, Value | Value[]>;
-  /** By name, the values of which a public input must have one, such as recent roots. Each is written as in `expect`. An empty list is an error. */
+  /** By name, the values of which a public input must have one, such as recent roots. Each is written as in `expect`. A name such as `"root,last_index"` takes pairs. An empty list is an error. */
   oneOf?: Record<string, readonly (Value | Value[])[]>;
   /** A list's `published.json` or a `ballot.json`, in the same forms as a proof file. Other files of a group need `expect.scope`. */
   published?: ProofFile;
@@ -47,7 +47,7 @@ export interface PublicValue {
 
 /** The result of verifying a file. Its strings may hold the sender's text: show them as text. */
 export interface Verdict {
-  /** Accept only `verified`. With `unknown_key`, the sender chose the circuit, which may prove nothing. With `not_compared`, the sender chose the group. */
+  /** Accept only `verified`. With `unknown_key`, the sender chose the circuit, which may prove nothing. With `not_compared`, the sender chose values that you must compare, such as a root. */
   outcome: "verified" | "unknown_key" | "not_compared" | "invalid";
   /** Why the proof must not be accepted. It is null only for `verified`. */
   reason: {
@@ -58,6 +58,8 @@ export interface Verdict {
   trust: "named" | "first_party" | "none";
   /** Of a verified proof: the key that matched. */
   key_digest: string;
+  /** With a key file: the digest of all that it says. Compare this one with the author's. */
+  key_file_digest?: string;
   /** What the verifier's own table says about the circuit. */
   first_party: About | null;
   /** What the file says about the circuit. Nothing checks it. */

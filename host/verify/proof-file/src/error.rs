@@ -12,6 +12,12 @@ pub enum Error {
         "the proof file has more than {FILE_BYTES_MAX} bytes: use a folder for so large a circuit"
     )]
     TooLong,
+    /// Reading it would take far more memory than its size.
+    #[error(
+        "the proof file has too many tiny JSON values for its size: put a large attachment into one string, or send it \
+         apart"
+    )]
+    TooDense,
     /// The file is not text.
     #[error("this is not a proof file: {}", aureole_text::EncodingError)]
     Encoding,

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::limits::{CLAIM_BYTES_MAX, FILE_BYTES_MAX, INPUTS_MAX};
+use crate::limits::{CLAIM_BYTES_MAX, FILE_BYTES_MAX, INPUTS_MAX, VALUES_BYTES};
 use crate::text::quoted;
 use crate::{Bytes, CircuitBytes, Error, Presentation};
 
@@ -86,6 +86,27 @@ pub(crate) struct Head {
     pub(crate) format: String,
 }
 
+/// Refuses a text whose values would take far more memory than the text. An object of eight bytes takes 700.
+fn check_density(json: &str) -> Result<(), Error> {
+    let (mut bytes, mut is_quoted, mut is_escaped) = (0_usize, false, false);
+    for byte in json.bytes() {
+        is_quoted ^= byte == b'"' && !is_escaped;
+        is_escaped = byte == b'\\' && !is_escaped;
+        bytes = bytes.saturating_add(match byte {
+            _ if is_quoted => 0,
+            b'{' => 640,
+            b'[' | b':' => 128,
+            b',' => 64,
+            _ => 0,
+        });
+    }
+    let (base, per_byte) = VALUES_BYTES;
+    match bytes <= base + per_byte * json.len() {
+        true => Ok(()),
+        false => Err(Error::TooDense),
+    }
+}
+
 // === impl ProofFile ===
 
 impl ProofFile {
@@ -150,6 +171,7 @@ impl ProofFile {
         if head.format != FORMAT {
             return Err(Error::Format(quoted(&head.format)));
         }
+        check_density(&text)?;
         let file: Self = serde_json::from_str(&text).map_err(|e| Error::Malformed(cause(e)))?;
         file.check()?;
         Ok(file)
@@ -164,7 +186,7 @@ impl ProofFile {
         // Only a circuit above its limit cannot be serialised.
         let json = serde_json::to_string_pretty(self).map_err(|_| Error::CircuitTooLong)?;
         match json.len() < FILE_BYTES_MAX {
-            true => Ok(json + "\n"),
+            true => check_density(&json).map(|()| json + "\n"),
             false => Err(Error::TooLong),
         }
     }

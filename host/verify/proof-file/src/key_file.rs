@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::file::Head;
 use crate::limits::KEY_FILE_BYTES_MAX;
 use crate::text::quoted;
-use crate::{Bytes, CircuitBytes, Error, FORMAT};
+use crate::{Bytes, CircuitBytes, Error, FORMAT, Presentation};
 
 /// Names the format of key files. A reader refuses any other.
 pub const KEY_FORMAT: &str = "aureole-key/1";
@@ -22,6 +22,9 @@ pub struct KeyFile {
     pub circuit_digest: String,
     /// The name or fingerprint of the key's ceremony.
     pub ceremony: String,
+    /// How the plugin's public inputs read, and which of them to compare.
+    #[serde(default, skip_serializing_if = "Presentation::is_empty")]
+    pub presentation: Presentation,
     /// As in a proof file.
     pub verifying_key: Bytes,
     /// The circuit without its fixed cells and copies.

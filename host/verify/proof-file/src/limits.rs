@@ -3,6 +3,9 @@
 /// Bytes of a file. A browser holds it several times, and most files have some tens of kilobytes.
 pub const FILE_BYTES_MAX: usize = 32 << 20;
 
+/// The memory that the JSON values of a file may take: so many bytes, and so many more for each byte of the file.
+pub(crate) const VALUES_BYTES: (usize, usize) = (4 << 20, 6);
+
 /// Bytes of a key file. Most have a few kilobytes, and the largest gates that a node accepts have 2 MiB.
 pub const KEY_FILE_BYTES_MAX: usize = 8 << 20;
 

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::Comparisons;
 use crate::limits::CLAIM_BYTES_MAX;
 
 /// The keyword of a parameters schema that holds the presentation.
 const KEYWORD: &str = "x-aureole";
 
-/// A plugin's claim, and how its public inputs read. No key binds it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// A plugin's claim, how its public inputs read, and which of them to compare. No key binds it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Presentation {
     /// What a proof shows, in a sentence. `{name}` stands for a public input or a parameter.
@@ -20,10 +21,13 @@ pub struct Presentation {
     /// The reading of public inputs, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub public_inputs: BTreeMap<String, Reading>,
+    /// The public inputs that a recipient must compare.
+    #[serde(default, skip_serializing_if = "Comparisons::is_empty")]
+    pub compare: Comparisons,
 }
 
 /// How people write a public input.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Reading {
     /// In decimal.
@@ -43,7 +47,7 @@ pub enum Reading {
 // === impl Presentation ===
 
 impl Presentation {
-    /// Takes the presentation from a plugin's parameters schema. Malformed parts are left out, so
+    /// Takes the presentation from a plugin's parameters schema. A malformed claim or reading is left out, so
     /// that a plugin cannot make its proofs' files unreadable.
     #[must_use]
     pub fn of_schema(params_schema: &Value) -> Self {
@@ -58,12 +62,18 @@ impl Presentation {
                 .filter(|claim| claim.len() <= CLAIM_BYTES_MAX)
                 .map(str::to_owned),
             public_inputs: readings.collect(),
+            compare: match &given["compare"] {
+                Value::Null => Comparisons::default(),
+                declared => {
+                    Comparisons::deserialize(declared).unwrap_or_else(|_| Comparisons::malformed())
+                }
+            },
         }
     }
 
     /// Whether it says nothing.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.claim.is_none() && self.public_inputs.is_empty()
+        *self == Self::default()
     }
 }

@@ -62,7 +62,8 @@ pub struct Leaf {
     /// Salted commitment to the public inputs in the form that the proof was verified with: see
     /// [`crate::commit`].
     pub public_inputs: Digest,
-    /// Digest of the proof's bytes.
+    /// Digest of the proof's bytes. For an anonymous plugin it is salted like the public inputs, so that a published
+    /// proof does not lead to its task.
     pub proof: Digest,
     /// Digest of the name of the build that verified the proof, so that the proofs accepted by a
     /// faulty verifier can be found later.

@@ -133,6 +133,13 @@ pub struct Verified {
 // === impl Receipt ===
 
 impl Receipt {
+    /// Says whether the leaf is of the proof with this digest. An anonymous plugin's leaf shows that only with the opening.
+    #[must_use]
+    pub fn is_of_proof(&self, proof: &Digest) -> bool {
+        let salted = self.opening.as_ref().map(|it| commit(&it.salt, proof));
+        self.leaf.proof == *proof || salted == Some(self.leaf.proof)
+    }
+
     /// Makes the receipt of a leaf from the log's tiles and a signed checkpoint, and verifies it.
     ///
     /// # Errors

@@ -1,4 +1,4 @@
-//! The rules of the two example applications. The rest of the verifier knows no plugin by name.
+//! The published files and the attachments of the two example applications. The rest of the verifier knows no plugin by name.
 
 mod ballot;
 mod holding;
@@ -55,21 +55,15 @@ impl Application {
         inputs: &'a [Vec<PublicValue>],
         expect: &[Expectation],
     ) -> Result<Vec<&'a Vec<PublicValue>>, ComparisonFailure> {
-        match self == Self::Liabilities && holding::has_assets(inputs) {
+        match self.selects(inputs) {
             true => holding::select_asset(inputs, expect),
             false => Ok(Vec::from_iter(inputs)),
         }
     }
 
-    /// Whether the expectations check as much as the published file would.
-    pub(crate) fn expects_published(
-        self,
-        inputs: &[Vec<PublicValue>],
-        expect: &[Expectation],
-    ) -> bool {
-        let expects = |name: &str| expect.iter().any(|it| it.name == name);
-        let has_scope = self != Self::Member || expects("scope");
-        expects(self.measure()) && expects("root") && has_scope && !holding::has_assets(inputs)
+    /// Whether the expectations apply to only one of these inputs.
+    pub(crate) fn selects(self, inputs: &[Vec<PublicValue>]) -> bool {
+        self == Self::Liabilities && holding::has_assets(inputs)
     }
 }
 

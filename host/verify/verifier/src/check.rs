@@ -2,7 +2,7 @@
 
 use aureole_backend::witness_count;
 use aureole_ir::{Backend, CheckedCircuit};
-use aureole_proof_file::{Presentation, ProofFile};
+use aureole_proof_file::{Compared, Comparisons, Presentation, ProofFile};
 use aureole_receipts::TrustedKeys;
 use serde_json::Value;
 
@@ -15,10 +15,11 @@ use crate::key_file::find_key as with_key_file;
 use crate::keys::{Claim, Fault};
 use crate::limits::WORK_DEFAULT;
 use crate::public_inputs::PublicInputs;
-use crate::verdict::{UNKNOWN_GROUP, UNKNOWN_KEY};
+use crate::verdict::UNKNOWN_KEY;
 use crate::{
-    About, CeremonyUsed, Error, Expectation, Options, Outcome, Publication, Reason, ReasonCode,
-    Recipient, Request, Trust, Verdict, known, reading, receipt, work,
+    About, CeremonyUsed, Error, Expectation, OneOf, Options, Outcome, Publication, Published,
+    Reason, ReasonCode, Recipient, Request, Trust, Verdict, key_file_digest, known, reading,
+    receipt, work,
 };
 
 /// What a proof system is asked.
@@ -125,6 +126,7 @@ impl Statement<'_> {
 impl Case<'_> {
     /// The verdict, given the fault of the key or of the proof.
     pub(crate) fn conclude(self, fault: Fault) -> Result<Verdict, Error> {
+        let key_file = self.request.key_file();
         let Self {
             request:
                 Request {
@@ -149,7 +151,14 @@ impl Case<'_> {
             (Some(key), _) if options.own_key.as_ref() == Some(key) => Trust::Own,
             _ => Trust::None,
         };
-        let presentation = known.map_or(&file.presentation, |(plugin, _)| &plugin.presentation);
+        let is_own = found.key_digest.is_some() && options.own_key == found.key_digest;
+        // What comes with a key that the recipient chose. All else is the sender's word.
+        let bound = (known.map(|(plugin, _)| &plugin.presentation))
+            .or(key_file
+                .map(|key| &key.presentation)
+                .filter(|it| !it.is_empty()))
+            .or(options.own_presentation.as_ref().filter(|_| is_own));
+        let presentation = bound.unwrap_or(&file.presentation);
         let plugin = known.map(|(plugin, _)| plugin.name.as_str());
         let mut inputs = public_inputs.shown(circuit.circuit(), presentation);
         let opened = match plugin.and_then(Application::of_plugin) {
@@ -164,9 +173,17 @@ impl Case<'_> {
         };
 
         let changed = opened.err().map(|it| Reason::new(ReasonCode::Proof, it));
+        let has_input = |name: &str| {
+            circuit
+                .circuit()
+                .public_inputs
+                .iter()
+                .any(|it| it.name == name)
+        };
+        let (expect, one_of) = recipient.in_names_of(has_input);
         let compared = match fault.or(changed).or_else(|| revocation(file)) {
             Some(reason) => Err(reason),
-            None => compare(&proof, recipient, options)?,
+            None => compare(&proof, &expect, &one_of, options)?,
         };
         let (checked, expected) = match compared {
             Ok(met) => (receipt::check(file, &flat, log_keys.as_ref()), met),
@@ -180,11 +197,23 @@ impl Case<'_> {
             false => ReasonCode::UnknownKey,
         };
         let unmet = (!is_verified).then(|| Reason::new(code, UNKNOWN_KEY));
-        let published = publication(&proof, recipient, options).filter(|_| is_verified);
-        let has_unknown_group = published == Some(Publication::NotCompared)
-            && plugin.and_then(Application::of_plugin) == Some(Application::Member);
-        let unmet = unmet
-            .or(has_unknown_group.then(|| Reason::new(ReasonCode::Expectation, UNKNOWN_GROUP)));
+        let demanded = match plugin {
+            Some(plugin) => Comparisons::of_first_party(plugin, has_input),
+            None => presentation.compare.clone(),
+        };
+        let open = demanded
+            .unmet(&compared_names(&proof, &expect, &one_of, options))
+            .filter(|_| is_verified);
+        let is_published = options.published.is_some() || !demanded.required.is_empty();
+        let published = match open {
+            Some(_) => Some(Publication::NotCompared),
+            None => (is_verified && is_published).then_some(Publication::Matches),
+        };
+        let unmet = unmet.or(open.map(|why| Reason::new(ReasonCode::Expectation, why)));
+        // The comparisons above resist a false reading, and a reader's eye does not.
+        if bound.is_none() {
+            inputs = public_inputs.shown(circuit.circuit(), &Presentation::default());
+        }
         let about = |plugin: &str, params: Option<&Value>, how: &Presentation| {
             let claims = inputs.iter().filter(|_| holds).filter_map(|input| {
                 let own = attached_claim.map(|template| template(input));
@@ -204,13 +233,15 @@ impl Case<'_> {
             outcome: match (holds, trust) {
                 (false, _) => Outcome::Invalid,
                 (true, Trust::None) => Outcome::UnknownKey,
-                (true, _) if has_unknown_group => Outcome::NotCompared,
+                (true, _) if published == Some(Publication::NotCompared) => Outcome::NotCompared,
                 (true, _) => Outcome::Verified,
             },
             reason: checked.clone().err().or(unmet),
             trust,
             key_digest: found.key_digest.unwrap_or_else(|| file.key_digest.clone()),
+            key_file_digest: key_file.map(key_file_digest).transpose()?,
             first_party: known
+                .filter(|_| key_file.is_none())
                 .map(|(plugin, it)| about(&plugin.name, Some(&it.params), &plugin.presentation)),
             sender: about(&file.plugin, file.params.as_ref(), &file.presentation),
             expected: if is_verified { expected } else { Vec::new() },
@@ -226,14 +257,15 @@ impl Case<'_> {
 /// Returns the expectations that the proof meets, or the first value that is not a published or an expected one.
 fn compare(
     proof: &Comparison<'_>,
-    recipient: &Recipient,
+    expect: &[Expectation],
+    one_of: &[OneOf],
     options: &Options,
 ) -> Result<Result<Vec<Expectation>, Reason>, Error> {
     let published = options
         .published
         .iter()
-        .try_for_each(|it| it.check(proof, &recipient.expect));
-    match published.and_then(|()| proof.check(&recipient.expect, &recipient.one_of)) {
+        .try_for_each(|it| it.check(proof, expect));
+    match published.and_then(|()| proof.check(expect, one_of)) {
         Ok(met) => Ok(Ok(met)),
         Err(ComparisonFailure::Differs(message)) => {
             Ok(Err(Reason::new(ReasonCode::Expectation, message)))
@@ -242,19 +274,27 @@ fn compare(
     }
 }
 
-fn publication(
+/// Returns the public inputs that the recipient has compared in every input of the proof.
+fn compared_names<'a>(
     proof: &Comparison<'_>,
-    recipient: &Recipient,
-    options: &Options,
-) -> Option<Publication> {
-    // Lists of values do not count, because they would pair one group's root with another's last index.
-    let is_compared = options.published.is_some()
-        || Application::of_plugin(proof.plugin?)?
-            .expects_published(proof.inputs, &recipient.expect);
-    Some(match is_compared {
-        true => Publication::Matches,
-        false => Publication::NotCompared,
-    })
+    expect: &'a [Expectation],
+    one_of: &'a [OneOf],
+    options: &'a Options,
+) -> Compared<'a> {
+    let mut compared = Compared::default();
+    compared
+        .exactly
+        .extend(options.published.iter().flat_map(Published::names));
+    let application = proof.plugin.and_then(Application::of_plugin);
+    if !application.is_some_and(|it| it.selects(proof.inputs)) {
+        compared
+            .exactly
+            .extend(expect.iter().map(|it| it.name.as_str()));
+        compared
+            .lists
+            .extend(one_of.iter().map(|it| it.name.as_str()));
+    }
+    compared
 }
 
 /// Gets the circuit's key. A finding has its digest only if that is the file's, and among any that the recipient has named.
@@ -346,6 +386,7 @@ impl Verdict {
             )),
             trust: Trust::None,
             key_digest: file.key_digest.clone(),
+            key_file_digest: None,
             first_party: None,
             sender: About {
                 plugin: file.plugin.clone(),

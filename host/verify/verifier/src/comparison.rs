@@ -70,14 +70,21 @@ impl Comparison<'_> {
         input: &[PublicValue],
         OneOf { name, values }: &'l OneOf,
     ) -> Result<&'l str, ComparisonFailure> {
+        let names = Vec::from_iter(name.split(','));
         let mut matched = None;
         // Every value is read, so that a malformed one shows before the day on which it is needed.
         for value in values {
-            match self.compare(input, name, value, "you expected") {
-                Ok(()) => matched = matched.or(Some(value.as_str())),
-                Err(ComparisonFailure::Differs(_)) if find(input, name).is_some() => {}
-                Err(failure) => return Err(failure),
+            let mut is_equal = true;
+            for (name, part) in names.iter().zip(parts(input, &names, value)?) {
+                match self.compare(input, name, &part, "you expected") {
+                    Ok(()) => {}
+                    Err(ComparisonFailure::Differs(_)) if find(input, name).is_some() => {
+                        is_equal = false
+                    }
+                    Err(failure) => return Err(failure),
+                }
             }
+            matched = matched.or(is_equal.then_some(value.as_str()));
         }
         matched.ok_or_else(|| {
             let elements = match find(input, name).map_or(0, |found| found.values.len()) {
@@ -88,7 +95,7 @@ impl Comparison<'_> {
             };
             ComparisonFailure::Differs(format!(
                 "`{name}` is {}, which is not in your list of values{elements}",
-                shown(input, name).unwrap_or_default()
+                Vec::from_iter(names.iter().filter_map(|name| shown(input, name))).join(", ")
             ))
         })
     }
@@ -202,6 +209,30 @@ impl Comparison<'_> {
             _ => equals(0),
         }
     }
+}
+
+/// Splits one value of a list among the list's public inputs.
+fn parts(
+    input: &[PublicValue],
+    names: &[&str],
+    value: &str,
+) -> Result<Vec<String>, ComparisonFailure> {
+    if names.len() == 1 {
+        return Ok(vec![value.to_owned()]);
+    }
+    let rows = |name: &&str| find(input, name).map_or(1, |found| found.hex.len().max(1));
+    let (mut elements, needed) = (value.split(','), names.iter().map(rows).sum::<usize>());
+    if elements.clone().count() != needed {
+        return Err(ComparisonFailure::Unreadable(format!(
+            "each value of the list for `{}` needs {needed} elements with commas between them, unlike {}",
+            quoted(&names.join(",")),
+            quoted(value)
+        )));
+    }
+    let each = names
+        .iter()
+        .map(|name| Vec::from_iter(elements.by_ref().take(rows(name))).join(","));
+    Ok(each.collect())
 }
 
 pub(crate) fn has_text(found: &PublicValue, text: &str) -> bool {

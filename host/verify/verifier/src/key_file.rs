@@ -2,14 +2,14 @@
 //!
 //! A key's digest is made of the circuit's digest, the parameters' digest, and halo2's key with its gates and
 //! commitments. A key file has all three, so a verifier computes the digest again. The names of the public inputs, the
-//! accumulator and the ceremony enter that digest only through the circuit's, which needs the rows. For those the
-//! recipient trusts the file's source.
+//! accumulator and the ceremony enter that digest only through the circuit's, which needs the rows. So a verdict
+//! shows [another digest](crate::key_file_digest), which covers the whole file.
 
 use aureole_backend::{KeyDigest, circuit_limits};
 use aureole_ipa::K_MAX;
 use aureole_ir::{CheckedCircuit, CircuitDigest};
 use aureole_kzg::{CeremonyName, ParamsDigest, VerifyingKeys};
-use aureole_proof_file::{Bytes, CircuitBytes, KEY_FORMAT, KeyFile};
+use aureole_proof_file::{Bytes, CircuitBytes, KEY_FORMAT, KeyFile, Presentation};
 
 use crate::batch::Group;
 use crate::check::{Finding, Statement};
@@ -34,6 +34,7 @@ pub fn key_file(circuit: &CheckedCircuit, verifying_key: &[u8]) -> Result<KeyFil
         key_digest: KeyDigest(keys.digest_for(circuit.digest())).to_string(),
         circuit_digest: circuit.digest().to_string(),
         ceremony: ceremony.to_string(),
+        presentation: Presentation::default(),
         verifying_key: Bytes(verifying_key.to_vec()),
         outline: CircuitBytes::compressed(&outline.circuit().encode()),
     })

@@ -39,7 +39,7 @@ pub use known::{KnownCircuit, KnownPlugin, known_plugins};
 pub use parameters::{Computed, Parameters};
 pub use public_inputs::public_values;
 pub use reading::claim;
-pub use recipient::{Expectation, OneOf, Options, Recipient};
+pub use recipient::{Expectation, OneOf, Options, Recipient, key_file_digest};
 pub use verdict::{
     About, CeremonyUsed, Outcome, PublicValue, Publication, Reason, ReasonCode, ReceiptFacts,
     Trust, Verdict,

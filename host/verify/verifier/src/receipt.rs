@@ -40,7 +40,7 @@ pub(crate) fn check(
     })?;
     let opening = receipt.opening.as_ref();
     if receipt.leaf.key.to_string() != file.key_digest
-        || receipt.leaf.proof != Digest::of(&file.proof.0)
+        || !receipt.is_of_proof(&Digest::of(&file.proof.0))
         || opening.is_some_and(|opening| opening.public_inputs != Digest::of(flat))
     {
         return Err(fault("the file's receipt belongs to another proof"));

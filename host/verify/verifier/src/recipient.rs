@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::str::FromStr;
 
-use aureole_proof_file::KeyFile;
+use aureole_proof_file::{KeyFile, Presentation, public_input_named};
+use aureole_receipts::Digest;
 use serde::{Deserialize, Serialize};
 
 use crate::error::quoted;
@@ -37,6 +38,8 @@ pub struct Options {
     pub max_work: Option<u64>,
     /// The digest of a key that the recipient has used for proofs of their own. It counts beside the first-party keys.
     pub own_key: Option<String>,
+    /// The presentation of the plugin behind `own_key`. Without it, that key's values are shown as numbers.
+    pub own_presentation: Option<Presentation>,
     /// The keys to accept, in place of [`Recipient::keys`]. The proof file then needs no circuit, and its own circuit
     /// and key are not read. An empty list is an error.
     pub key_files: Option<Vec<KeyFile>>,
@@ -59,10 +62,21 @@ pub struct Expectation {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct OneOf {
-    /// The public input's name.
+    /// The public input's name. Several names with commas take their values together: `root,last_index=0x12,3|0x34,4`.
     pub name: String,
     /// Each is a whole value, written like that of an [`Expectation`]. An empty list is an error.
     pub values: Vec<String>,
+}
+
+/// Returns the digest of all that a key file says: its key, the names of its public inputs, its accumulator, its
+/// ceremony and its presentation. The key's own digest vouches for those only together with the whole circuit.
+///
+/// # Errors
+/// The file's outline cannot be decompressed.
+pub fn key_file_digest(key: &KeyFile) -> Result<String, Error> {
+    let outline = Digest::of(&key.outline.bytes()?).to_string();
+    let parts = serde_json::json!([key.format, key.key_digest, outline, key.presentation]);
+    Ok(Digest::of(parts.to_string().as_bytes()).to_string())
 }
 
 impl Recipient {
@@ -70,6 +84,24 @@ impl Recipient {
     pub(crate) fn digests(&self) -> Option<&[String]> {
         let one = self.key.as_ref().map(std::slice::from_ref);
         one.or(self.keys.as_deref())
+    }
+
+    /// Returns the expectations and the lists under the names that the circuit has for them.
+    pub(crate) fn in_names_of(
+        &self,
+        has_input: impl Fn(&str) -> bool,
+    ) -> (Vec<Expectation>, Vec<OneOf>) {
+        let (mut expect, mut one_of) = (self.expect.clone(), self.one_of.clone());
+        for Expectation { name, .. } in &mut expect {
+            *name = public_input_named(name, &has_input);
+        }
+        for OneOf { name, .. } in &mut one_of {
+            let names = name
+                .split(',')
+                .map(|part| public_input_named(part.trim(), &has_input));
+            *name = Vec::from_iter(names).join(",");
+        }
+        (expect, one_of)
     }
 
     /// Refuses malformed keys and lists, whatever the proof is. A caller's empty list must not switch a check off.

@@ -8,9 +8,6 @@ use crate::Expectation;
 pub(crate) const UNKNOWN_KEY: &str = "the key is unknown, and a circuit of the sender's choice can show any value: get \
                                       the key's digest from the circuit's author, and name it";
 
-pub(crate) const UNKNOWN_GROUP: &str = "anybody can prove membership in a group of their own: give the published \
-                                        ballot or group, or expect its `root`, `last_index` and `scope`";
-
 /// The result of verifying a file. Its strings may hold the sender's text: show them as text.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Verdict {
@@ -22,7 +19,11 @@ pub struct Verdict {
     pub trust: Trust,
     /// The key's digest, and so which of the recipient's keys matched. In an invalid verdict it may be only what the file says.
     pub key_digest: String,
-    /// What the verifier's own table says about the circuit.
+    /// With a key file: the digest of all that it says. Compare this one with the author's, because `key_digest` does
+    /// not cover the names in that file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key_file_digest: Option<String>,
+    /// What the verifier's own table says about the circuit. Absent with a key file, whose names the table cannot check.
     pub first_party: Option<About>,
     /// What the file says about the circuit. Nothing checks it.
     pub sender: About,
@@ -48,7 +49,7 @@ pub enum Outcome {
     Verified,
     /// The proof must not be accepted, because the sender chose its circuit, which may prove nothing.
     UnknownKey,
-    /// The proof must not be accepted yet, because it is of a group that the sender may have made up.
+    /// The proof must not be accepted yet, because the recipient has not compared values that the sender may have made up.
     NotCompared,
     /// The proof must not be accepted.
     Invalid,
@@ -127,7 +128,8 @@ pub struct About {
 pub struct PublicValue {
     /// Its name in the circuit.
     pub name: String,
-    /// Its elements as people write them, or one text in quotes. No reading hides a part of a value.
+    /// Its elements as people write them, or one text in quotes. No reading hides a part of a value, and none is the
+    /// sender's choice.
     pub values: Vec<String>,
     /// Its elements as `0x` and 64 hex digits.
     pub hex: Vec<String>,

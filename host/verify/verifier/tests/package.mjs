@@ -25,7 +25,11 @@ assert.equal((await verify(vector("range"), { oneOf: { lo: [17, 19] } })).reason
 await assert.rejects(verify(vector("range"), { keys: [] }), /list of keys is empty/);
 await assert.rejects(verify(vector("range"), { keyFile: [] }), /list of keys is empty/);
 await assert.rejects(verify(vector("range"), { oneOf: { lo: [] } }), /list of values for `lo` is empty/);
-await assert.rejects(verify(vector("range"), Object({ keys: null })), /must be an array/);
+for (const name of ["key", "keys", "keyFile", "published", "expect", "oneOf", "logKeys"]) {
+  for (const value of [undefined, null]) await assert.rejects(verify(vector("range"), { [name]: value }), /has no value/);
+}
+await assert.rejects(verify(vector("range"), { logKeys: [] }), /has no value/);
+await assert.rejects(verify(vector("range"), Object(Promise.resolve({}))), /must be an object/);
 await assert.rejects(verify(vector("range"), Object({ oneOf: { lo: undefined } })), /must be an array/);
 await assert.rejects(verify(vector("range"), { expect: { lo: [1, 234, 567] } }), /separators|not a number/);
 assert.equal((await verify(vector("forgeable"))).reason?.code, "forgeable");
@@ -34,7 +38,9 @@ const ethereum = JSON.parse(vector("ethereum").toString());
 const verdict = await verify(ethereum);
 assert.deepEqual([verdict.outcome, verdict.ceremony], ["verified", { name: "hermez", known: true }]);
 const [keyFile, small] = [vector("preimage-evm.key"), { ...ethereum, circuit: undefined, verifying_key: undefined }];
-assert.deepEqual(await verify(small, { keyFile }), { ...verdict, trust: "named" });
+const { key_file_digest: whole, ...underFile } = await verify(small, { keyFile });
+assert.match(whole ?? "", /^[0-9a-f]{64}$/);
+assert.deepEqual(underFile, { ...verdict, trust: "named", first_party: null });
 assert.equal((await verify(small, { keyFile: [keyFile, keyFile] })).outcome, "verified");
 await assert.rejects(verify(small, { key: verdict.key_digest }), /needs the circuit's key file/);
 await assert.rejects(verify(small, { keyFile: ethereum }), /cannot vouch for its own key/);
@@ -45,7 +51,7 @@ assert.equal((await verify(ethereum)).reason?.code, "proof");
 
 const customer = JSON.parse(vector("customer").toString());
 const expect = { account: "ada@example.org", balance: "1250.50", total: "11050.57" };
-assert.equal((await verify(customer, { expect })).outcome, "verified");
+assert.equal((await verify(customer, { expect })).outcome, "not_compared");
 assert.equal((await verify(customer, { expect: { balance: 125050 } })).reason?.code, "expectation");
 await assert.rejects(verify(customer, { expect: { balance: "much" } }), /not a number/);
 const published = vector("december/published");

@@ -88,7 +88,7 @@ pub fn aggregation(run: &Run) -> anyhow::Result<Measured> {
         refusal.to_string().contains("its pairing check fails"),
         refusal
     );
-    let line = "circuit contract large-aggregation --params params.json --foundry app --proof proof --nullifier inner";
+    let line = "circuit contract large-aggregation --params params.json --foundry app --proof proof --nullifier inner --free accumulator";
     let contract = node.command(line.split(' '))?;
     eprintln!(
         "the aggregation's contract: {} bytes, about {} gas",

@@ -5,6 +5,7 @@ use aureole_circom_tables::Input;
 use aureole_ir::Field;
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
+use std::collections::BTreeMap;
 
 use super::{Builder, Lowered};
 use crate::signals::Signals;
@@ -25,7 +26,7 @@ fn small() -> Builder {
 
 /// A module with the interface and the tables of circom's for [`SYM`], and with these further parts.
 fn module(imports: &str, code: &str) -> Vec<u8> {
-    let inputs = Signals::read(SYM.as_bytes(), &small().r1cs())
+    let inputs = Signals::read(SYM.as_bytes(), &small().r1cs(), &BTreeMap::new())
         .unwrap()
         .inputs;
     let entry = |input: &Input| {
@@ -61,6 +62,8 @@ fn refusal(mut sym: &[u8], witness_module: &[u8]) -> Option<String> {
         witness_module,
         name: "small",
         version: "0.1.0",
+        public_names: &BTreeMap::new(),
+        has_receipts: false,
     };
     match translate(sources, &|_| {}) {
         Ok(_) => None,
@@ -153,7 +156,7 @@ fn the_signals_give_the_inputs_their_shapes_also_from_a_file_that_windows_has_sa
         SYM.to_owned(),
         format!("\u{feff}{}", SYM.replace('\n', "\r\n")),
     ] {
-        let signals = Signals::read(text.as_bytes(), &small().r1cs()).unwrap();
+        let signals = Signals::read(text.as_bytes(), &small().r1cs(), &BTreeMap::new()).unwrap();
         let shapes = Vec::from_iter(
             signals
                 .inputs
@@ -175,7 +178,7 @@ fn the_signals_give_the_inputs_their_shapes_also_from_a_file_that_windows_has_sa
 
 #[test]
 fn signals_that_are_cut_or_of_another_compilation_are_refused() {
-    let read = |text: &str| Signals::read(text.as_bytes(), &small().r1cs()).err();
+    let read = |text: &str| Signals::read(text.as_bytes(), &small().r1cs(), &BTreeMap::new()).err();
     assert!(matches!(
         read(SYM.split("7,7").next().unwrap()),
         Some(SymError::Cut)

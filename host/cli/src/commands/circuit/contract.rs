@@ -48,9 +48,10 @@ pub(super) async fn run(context: &Context, options: &Contract) -> anyhow::Result
         .map_or("", |_| ", or prove fewer inputs together");
     check_contract(cost.code_bytes, cost.code_bytes_max)
         .map_err(|problem| anyhow!("{}{fewer}", problem.detail))?;
+    let mut checks = None;
     let file = match (&options.foundry, &options.out) {
         (Some(folder), _) => {
-            project(options, &made).await?.write(folder)?;
+            checks = Some(project(options, &made).await?.write(folder)?);
             folder.join(foundry::VERIFIER)
         }
         (None, Some(file)) => {
@@ -60,7 +61,13 @@ pub(super) async fn run(context: &Context, options: &Contract) -> anyhow::Result
         }
         (None, None) => bail!("give -o FILE.sol or --foundry DIR"),
     };
-    report(context, options, &made, &file.to_string_lossy())
+    report(
+        context,
+        options,
+        &made,
+        &file.to_string_lossy(),
+        checks.as_ref(),
+    )
 }
 
 async fn project<'a>(
@@ -79,6 +86,7 @@ async fn project<'a>(
         inputs: &made.inputs,
         statements: made.statements,
         nullifier: options.nullifier.as_deref(),
+        free: &options.free,
         calldata,
     })
 }
@@ -104,13 +112,14 @@ fn report(
     options: &Contract,
     made: &CircuitContract,
     file: &str,
+    checks: Option<&foundry::Checks>,
 ) -> anyhow::Result<()> {
     let (contract, cost) = (&made.contract, &made.contract.cost);
     let inputs = made
         .inputs
         .iter()
         .map(|input| json!({"name": input.name, "rows": input.rows}));
-    let document = json!({
+    let mut document = json!({
         "file": file,
         "public_inputs": Vec::from_iter(inputs),
         "key_source": if made.recorded.is_some() { "local" } else { "node" },
@@ -125,6 +134,9 @@ fn report(
         "params_digest": cost.params_digest,
         "forgeable": cost.forgeable,
     });
+    if let Some(checks) = checks {
+        document["application"] = json!(checks);
+    }
     print::result(context.output, &document, |_| {
         print::line(format_args!("contract  {file}"));
         print::line(format_args!("key       {}", contract.key_digest));
@@ -134,7 +146,10 @@ fn report(
             "code      about {} bytes, of at most {}",
             cost.code_bytes, cost.code_bytes_max
         ));
-        print::line(format_args!("gas       about {} a call", cost.gas));
+        print::line(format_args!(
+            "gas       about {} a transaction, by the fork Osaka",
+            cost.gas
+        ));
         let solc = &contract.solc_version;
         print::line(format_args!(
             "compile   with solc {solc} or later, and your project's settings"
@@ -143,6 +158,18 @@ fn report(
             "call      {}.verify(publicInputs, proof)",
             name(contract)
         ));
+        if let Some(checks) = checks {
+            let list = |names: &[String]| {
+                if names.is_empty() {
+                    "nothing".to_owned()
+                } else {
+                    names.join(", ")
+                }
+            };
+            print::line(format_args!("once      {}", checks.nullifier));
+            print::line(format_args!("fixed     {}", list(&checks.fixed)));
+            print::line(format_args!("unchecked {}", list(&checks.unchecked)));
+        }
         if let Some(folder) = &options.foundry {
             print::line(format_args!(
                 "test      with `forge test` in {}",

@@ -120,6 +120,9 @@ impl Auditor<'_> {
             slowest = slowest.max(start.elapsed());
         }
         self.forge(recording, &regions, examples, slowest, &mut report)?;
+        if report.findings.iter().any(|it| it.forgery().is_some()) {
+            crate::own_keys::forget_component(&self.host.component().to_string())?;
+        }
         let cells = report.advice_cells();
         if !cells.is_empty() {
             // The findings are useful without names too.

@@ -62,6 +62,12 @@ struct Circom {
     /// circom's list of signals [default: FILE.sym beside FILE.r1cs]
     #[arg(long, value_name = "FILE")]
     sym: Option<PathBuf>,
+    /// Give a public signal another name, if two would get the same; may be repeated. It changes the key
+    #[arg(long = "public-name", value_name = "SIGNAL=NAME")]
+    public_names: Vec<String>,
+    /// Put a receipt into each proof file from a node. It names the task and the time, so the proofs are not anonymous
+    #[arg(long)]
+    receipts: bool,
 }
 
 /// Builds and says what came of it.
@@ -97,7 +103,7 @@ async fn from_circom(_: &Context, _: &Build) -> anyhow::Result<(Component, PathB
 fn from_crate(options: &Build) -> anyhow::Result<(Component, PathBuf)> {
     ensure!(
         options.circom == Circom::default(),
-        "-l, --name, --version, --witness and --sym are for a .r1cs or .circom file, and {} is neither",
+        "-l, --name, --version, --witness, --sym, --public-name and --receipts are for a .r1cs or .circom file, and {} is neither",
         options.path.display()
     );
     let locked = if options.locked {

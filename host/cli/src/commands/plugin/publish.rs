@@ -5,7 +5,7 @@ mod hazards;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, bail, ensure};
-use aureole_audit::Report;
+use aureole_audit::{Finding, Report};
 use aureole_build::Locked;
 use aureole_prover::K_MAX;
 use aureole_runtime::Description;
@@ -14,6 +14,7 @@ use serde_json::Value;
 
 use super::audit::{self, AuditFile, Auditor};
 use super::check::{Findings, steps};
+use super::examples::{Example, Expectation};
 use super::source::{self, Source};
 use super::{examples, key, registry};
 use crate::artifact::{Artifact, signature};
@@ -24,8 +25,8 @@ use crate::{print, progress};
 
 /// Build and check a plugin, then upload it to a node or an OCI registry.
 ///
-/// Nothing is sent if the check refuses the plugin, if a short search forges a proof, or if the plugin
-/// has an unsound gadget or an undeclared accumulator. `audit.toml` can accept the last three. The
+/// Nothing is sent if the check refuses the plugin, if a short search forges a proof or cannot run, or if the
+/// plugin has an unsound gadget or an undeclared accumulator. `audit.toml` can accept all but the first. The
 /// search's other findings are warnings. With --signing-key the component's digest is signed, and the
 /// node shows who published the plugin; a node may take plugins of trusted signers only.
 #[derive(Debug, Args)]
@@ -35,6 +36,9 @@ pub(crate) struct Publish {
     /// Folder of the crate with the examples and `audit.toml`, where PATH is a component's file
     #[arg(long, value_name = "DIR", default_value = ".")]
     examples: PathBuf,
+    /// JSON file with a good input for the search, beside the examples; may be repeated
+    #[arg(long = "input", value_name = "FILE")]
+    inputs: Vec<PathBuf>,
     /// Key to sign with, made by `aureole plugin key new` [default: send the signature beside FILE.wasm, if any]
     #[arg(long, visible_alias = "signing-key", value_name = "FILE")]
     key: Option<PathBuf>,
@@ -116,7 +120,12 @@ async fn search(
 ) -> anyhow::Result<()> {
     let folder = options.source.folder().unwrap_or(&options.examples);
     let file = AuditFile::read(folder)?;
+    let given = options
+        .inputs
+        .iter()
+        .map(|file| Example::of_file(file, None));
     let all = [
+        given.collect::<anyhow::Result<_>>()?,
         audit::examples_in(folder)?,
         examples::of_plugin(description),
     ];
@@ -135,6 +144,10 @@ async fn search(
     };
     let (mut reports, mut known) = (Vec::new(), Report::default());
     known.findings = hazards::of_gadgets(unsound);
+    let mut every = circuits.iter().flat_map(|(_, examples)| examples);
+    if every.all(|it| it.expect == Expectation::Impossible) {
+        known.findings.push(hazards::of_no_example());
+    }
     for (params, examples) in circuits {
         let recording = host.recording(params).await.map_err(failure)?;
         auditor.check_layouts(&recording, &examples).await?;
@@ -162,7 +175,12 @@ async fn search(
          --accept WORDS --reason TEXT`, or remove the impossible example that it is about",
         forged.join("\n")
     );
-    let mut unaccepted = Vec::from_iter(known.open().map(hazards::explain));
+    let skipped = reports
+        .iter()
+        .flat_map(Report::open)
+        .filter(|it| it.rule == Finding::NOT_SEARCHED);
+    let skipped = skipped.map(|it| format!("{it}\nTo publish without that search, use `aureole plugin fuzz --accept WORDS --reason TEXT`"));
+    let mut unaccepted = Vec::from_iter(known.open().map(hazards::explain).chain(skipped));
     unaccepted.dedup();
     ensure!(unaccepted.is_empty(), "{}", unaccepted.join("\n"));
 

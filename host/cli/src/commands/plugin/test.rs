@@ -42,7 +42,7 @@ use crate::{print, progress};
 /// an `input`, perhaps `params`, and `expect`: "proves", {"proves": {NAME: ELEMENT}},
 /// {"refused": {"code": CODE, "path": POINTER}} or "impossible". They run as on a node: schemas, sandbox, witness
 /// check, proof, verification. Exits 0 if all came out as expected. It also searches briefly for
-/// missing constraints, as `plugin fuzz` does, and warns of what it finds.
+/// missing constraints, as `plugin fuzz` does: a forged proof fails the test, and other findings are warnings.
 ///
 /// For an impossible example a solver looks for any witness, with the input and the public inputs
 /// held; `public` gives those by name. The example passes only if it is refuted. If `open` lists parts
@@ -165,7 +165,7 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
     let mut warnings = bench.check_public_inputs(streams, &mut outcomes).await;
     warnings.extend(built.iter().flat_map(|built| built.unsound.clone()));
     spinner.finish_and_clear();
-    let (audit, suspicions) = constraints::search(
+    let (audit, suspicions, is_unsound) = constraints::search(
         context,
         &bench,
         (&file, options.evidence.reveal),
@@ -187,7 +187,7 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
             .unwrap_or_else(|error| Some(Comparison::skipped(&format!("{error:#}")))),
     };
     let good = outcomes.iter().filter(|outcome| outcome.ok).count();
-    let ok = good == outcomes.len();
+    let ok = good == outcomes.len() && !is_unsound;
     let document = json!({
         "ok": ok, "examples": outcomes, "key": key, "key_digest": bench.key_digest, "warnings": warnings, "audit": audit,
     });

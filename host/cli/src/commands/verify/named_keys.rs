@@ -123,5 +123,12 @@ async fn published(context: &Context, name: &str) -> anyhow::Result<NamedKeys> {
         "your tenant has published no key under `{}`: publish one, or give the digests with --key",
         name.escape_debug()
     );
+    for revoked in published
+        .versions
+        .iter()
+        .flat_map(|version| &version.revoked)
+    {
+        crate::own_keys::forget(&revoked.key_digest)?;
+    }
     Ok(NamedKeys::Published(published.versions))
 }

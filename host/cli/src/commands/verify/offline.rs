@@ -14,7 +14,7 @@ use aureole_worker_engine::together;
 use rayon::prelude::*;
 
 use super::user_parameters::{FolderKey, Loaded, UserParameters};
-use super::{BundleVerdict, NamedKeys, UNKNOWN_GROUP, UNKNOWN_KEY, batches};
+use super::{BundleVerdict, NamedKeys, UNKNOWN_KEY, batches};
 use crate::arguments::Verify;
 use crate::bundle::{self, Bundle, VERIFYING_KEY, of_each_input};
 #[cfg(feature = "evm")]
@@ -148,8 +148,10 @@ impl Verifier {
         let mut demands = Cow::Borrowed(&self.demands);
         // Beside key files no other key counts, and they are too large to copy for each bundle.
         if self.demands.key_files.is_none()
-            && own_keys::has(&file.plugin, &file.key_digest, &file.proof.0)
+            && let Some(presentation) =
+                own_keys::find(&file.plugin, &file.key_digest, &file.proof.0)
         {
+            demands.to_mut().own_presentation = Some(presentation);
             demands.to_mut().own_key = Some(file.key_digest.clone());
         }
         (recipient, demands)
@@ -272,7 +274,9 @@ fn explain(opened: Opened, result: Result<Verdict, Error>) -> anyhow::Result<Bun
         revoked,
         reason: match verdict.outcome {
             Outcome::UnknownKey => Some(UNKNOWN_KEY.to_owned()),
-            Outcome::NotCompared => Some(UNKNOWN_GROUP.to_owned()),
+            Outcome::NotCompared => {
+                reason.map(|it| format!("{}, with --published, --expect or --one-of", it.message))
+            }
             _ => reason.map(|reason| reason.message.clone()),
         },
         forgeable: reason.is_some_and(|reason| reason.code == ReasonCode::Forgeable),

@@ -13,25 +13,26 @@ use aureole_client::rest::{
     BATCH_PROOFS_MAX, Circuit, Elements, ProofClaim, PublicInputs, Verdict, VerifyBatchRequest,
     VerifyRequest,
 };
+use aureole_proof_file::{Compared, Comparisons};
 use aureole_receipts::Digest;
-use aureole_verify::known_plugins;
+use aureole_verify::{KnownPlugin, known_plugins};
 use aureole_worker_engine::together;
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 
-use super::{BundleVerdict, UNKNOWN_GROUP, UNKNOWN_KEY};
+use super::{BundleVerdict, UNKNOWN_KEY};
 use crate::arguments::Verify;
 use crate::bundle::{Bundle, Manifest, of_each_input};
 use crate::commands::circuit;
 use crate::context::Context;
 use crate::order::InputOrder;
 use crate::own_keys::{self, PluginKey};
-use crate::progress;
+use crate::{progress, statement};
 
 /// What is asked of the node, by circuit: the places of the bundles, and their proofs.
 type Claims = BTreeMap<String, Vec<(usize, ProofClaim)>>;
 
-/// The node's circuits by name, parameters and number of inputs.
-type Circuits = BTreeMap<(String, Option<String>, Option<u32>), Circuit>;
+/// The node's circuits with the comparisons that they need, by name, parameters and number of inputs.
+type Circuits = BTreeMap<(String, Option<String>, Option<u32>), (Circuit, Comparisons)>;
 
 /// Has the node verify; proofs of one circuit go together.
 pub(super) async fn judge(
@@ -91,13 +92,15 @@ async fn prepare(
     // A circuit's id includes its parameters.
     let params = bundle.params.as_ref().filter(|_| !name.starts_with("cir_"));
     let inputs = bundle.inputs();
-    let circuit = match circuits.entry((name.to_owned(), params.map(ToString::to_string), inputs)) {
-        Entry::Occupied(known) => known.into_mut(),
-        Entry::Vacant(new) => {
-            let found = circuit::ready_for(context, name, params.cloned()).await?;
-            new.insert(circuit::together(context, found, inputs).await?)
-        }
-    };
+    let (circuit, demanded) =
+        match circuits.entry((name.to_owned(), params.map(ToString::to_string), inputs)) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => {
+                let found = circuit::ready_for(context, name, params.cloned()).await?;
+                let demanded = comparisons(context, &found).await?;
+                new.insert((circuit::together(context, found, inputs).await?, demanded))
+            }
+        };
     check_circuit(circuit, name, &bundle)?;
     if let Some(keys) = keys {
         let which = if keys.len() == 1 {
@@ -120,9 +123,12 @@ async fn prepare(
         && !is_named(context, options, circuit).await;
     let unknown = has_unknown_key
         .then(|| format!("{UNKNOWN_KEY}, or give the id of the node's circuit with --circuit"));
+    let declared = bundle.file.iter().map(|file| &file.presentation.compare);
+    let open = declared
+        .chain([&*demanded])
+        .find_map(|it| it.unmet(&Compared::default()));
     let unknown = unknown
-        .or(is_of_a_group(circuit, &bundle)
-            .then(|| format!("{UNKNOWN_GROUP}, in place of --on-node")));
+        .or(open.map(|why| format!("{why}, with --published or --expect in place of --on-node")));
     let known = BundleVerdict {
         is_senders_choice: unknown.is_some(),
         reason: bundle.calldata_fault()?.or(unknown),
@@ -159,22 +165,28 @@ fn is_chosen(circuit: &Circuit, bundle: &Bundle) -> bool {
         circuit_digest: &circuit_digest(circuit, bundle),
         key_digest: &bundle.manifest.key_digest,
     };
-    key.is_first_party() || own_keys::has(key.plugin, key.key_digest, &bundle.proof)
+    key.is_first_party() || own_keys::find(key.plugin, key.key_digest, &bundle.proof).is_some()
 }
 
-/// Whether the circuit is one of Aureole's `member` or `member-evm`.
-fn is_of_a_group(circuit: &Circuit, bundle: &Bundle) -> bool {
-    let digest = circuit_digest(circuit, bundle);
-    let name = circuit
-        .plugin
-        .as_deref()
-        .and_then(|plugin| plugin.split('@').next());
-    let mut plugins = known_plugins()
-        .iter()
-        .filter(|plugin| plugin.is_anonymous());
-    plugins.any(|plugin| {
-        name == Some(&plugin.name) || plugin.circuits.iter().any(|known| known.circuit == digest)
-    })
+/// The comparisons that the proofs of a node's circuit need.
+async fn comparisons(context: &Context, circuit: &Circuit) -> anyhow::Result<Comparisons> {
+    let has_circuit = |it: &&KnownPlugin| {
+        it.circuits
+            .iter()
+            .any(|it| Some(&it.circuit) == circuit.circuit_digest.as_ref())
+    };
+    let known = known_plugins().iter().find(has_circuit);
+    let name = known
+        .map(|it| it.name.as_str())
+        .or_else(|| circuit.plugin.as_deref()?.split('@').next());
+    let has_input = |name: &str| circuit.public_inputs.iter().any(|it| it.name == name);
+    let first_party = Comparisons::of_first_party(name.unwrap_or_default(), has_input);
+    match first_party.is_empty() && known.is_none() {
+        true => Ok(statement::presentation(&context.client()?, circuit)
+            .await?
+            .compare),
+        false => Ok(first_party),
+    }
 }
 
 /// The digest of the bundle's circuit for one input. A small file has only the node's word for it.

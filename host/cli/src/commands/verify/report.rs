@@ -6,15 +6,13 @@ use aureole_verify::{About, Publication, Trust, Verdict};
 
 use crate::print;
 
+/// Characters of a sender's parameters or attachment that are shown.
+const SENDERS_CHARS_MAX: usize = 1000;
+
 /// Says whether the proof is of the published list or group: a label and a sentence.
 pub(super) fn publication(verdict: &Verdict) -> Option<(&'static str, &'static str)> {
-    Some(match verdict.published? {
-        Publication::Matches => ("published", "the proof has the published values"),
-        Publication::NotCompared => (
-            "warning",
-            "not compared with the published list or group, so the sender may have made one up: give --published",
-        ),
-    })
+    (verdict.published? == Publication::Matches)
+        .then_some(("published", "the proof has the published values"))
 }
 
 /// The lines below `valid`.
@@ -26,7 +24,10 @@ pub(super) fn facts(verdict: &Verdict) {
     if let Some((label, text)) = publication(verdict) {
         fact(label, text);
     }
-    fact("key", &verdict.key_digest);
+    match &verdict.key_file_digest {
+        Some(digest) => fact("key file", digest),
+        None => fact("key", &verdict.key_digest),
+    }
     match &verdict.first_party {
         Some(about) => {
             fact("plugin", plugin(about));
@@ -67,14 +68,26 @@ pub(super) fn facts(verdict: &Verdict) {
         fact("receipt", format_args!("accepted at {at}, {source}"));
     }
     if let Some(attachment) = &verdict.attachment {
-        fact("sender", format_args!("attaches, unchecked: {attachment}"));
+        fact(
+            "sender",
+            format_args!("attaches, unchecked: {}", shortened(attachment)),
+        );
     }
 }
 
 fn plugin(about: &About) -> String {
     match &about.params {
-        Some(params) => format!("{} with {params}", about.plugin),
+        Some(params) => format!("{} with {}", about.plugin, shortened(params)),
         None => about.plugin.clone(),
+    }
+}
+
+/// A sender's megabytes must not push the verdict off the screen.
+fn shortened(value: &serde_json::Value) -> String {
+    let text = value.to_string();
+    match text.char_indices().nth(SENDERS_CHARS_MAX) {
+        Some((end, _)) => format!("{}… ({} bytes)", &text[..end], text.len()),
+        None => text,
     }
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::{Context as _, bail, ensure};
 use aureole_ir::{CheckedCircuit, Circuit};
 use aureole_kzg::{CeremonyName, Params, VerifyingKeys};
-use aureole_proof_file::KeyFile;
+use aureole_proof_file::{KeyFile, Presentation};
 use aureole_prover::{K_MAX, circuit_limits};
 use aureole_verify::known_plugins;
 use aureole_worker_engine::together;
@@ -24,7 +24,7 @@ use crate::{own_keys, print, progress};
 pub(super) async fn run(context: &Context, options: &Export) -> anyhow::Result<()> {
     let path = &options.source.path;
     let is_component = path.extension().is_some_and(|ending| ending == "wasm");
-    let key = if options.on_node || !(path.exists() || is_component) {
+    let mut key = if options.on_node || !(path.exists() || is_component) {
         of_node(context, options).await?
     } else if path.join("bundle.json").exists() || (path.is_file() && !is_component) {
         of_proof(options)?
@@ -38,17 +38,24 @@ pub(super) async fn run(context: &Context, options: &Export) -> anyhow::Result<(
             key.key_digest
         );
     }
-    let text = key.write()?;
+    // Every verifier knows a first-party plugin's presentation, so its key file is the same from each source.
+    let mut known = known_plugins().iter().flat_map(|plugin| &plugin.circuits);
+    if known.any(|circuit| circuit.key.as_ref() == Some(&key.key_digest)) {
+        key.presentation = Presentation::default();
+    }
+    let (text, whole) = (key.write()?, aureole_verify::key_file_digest(&key)?);
     let file = options.out.display().to_string();
     fs::write(&options.out, &text).with_context(|| format!("could not write {file}"))?;
     let document = json!({
         "file": file,
         "bytes": text.len(),
         "key_digest": key.key_digest,
+        "key_file_digest": whole,
         "ceremony": key.ceremony,
     });
     print::result(context.output, &document, |_| {
         print::line(format_args!("key       {}", key.key_digest));
+        print::line(format_args!("key file  {whole}"));
         print::line(format_args!("ceremony  {}", key.ceremony));
         print::line(format_args!(
             "key file written; use it with `aureole verify PROOF --key {file}`"
@@ -68,7 +75,10 @@ async fn of_plugin(context: &Context, options: &Export) -> anyhow::Result<KeyFil
     let stored = verifier.key_for_file(&recording.digest).await;
     spinner.finish_and_clear();
     let stored = stored?.context("the circuit has no key for a file")?;
-    Ok(aureole_verify::key_file(&recording.circuit, &stored)?)
+    Ok(KeyFile {
+        presentation: Presentation::of_schema(&recorded.description().params_schema),
+        ..aureole_verify::key_file(&recording.circuit, &stored)?
+    })
 }
 
 /// Takes the key of a proof. Its sender chose it, so the user must have chosen it too.
@@ -93,12 +103,14 @@ fn of_proof(options: &Export) -> anyhow::Result<KeyFile> {
             stored.context(lacking)?.0
         }
     };
-    let key = aureole_verify::key_file(&circuit, &stored)?;
+    let mut key = aureole_verify::key_file(&circuit, &stored)?;
+    let own = own_keys::find(&bundle.manifest.plugin, &key.key_digest, &[]);
+    key.presentation = own.clone().unwrap_or_default();
     let mut known = known_plugins().iter().flat_map(|plugin| &plugin.circuits);
     ensure!(
         options.key.is_some()
             || known.any(|circuit| circuit.key.as_ref() == Some(&key.key_digest))
-            || own_keys::has(&bundle.manifest.plugin, &key.key_digest, &[]),
+            || own.is_some(),
         "the proof's key is unknown, and its sender may have chosen a circuit that accepts anything: get the key's \
          digest from the circuit's author, and give it with --key"
     );
@@ -124,6 +136,7 @@ async fn of_node(context: &Context, options: &Export) -> anyhow::Result<KeyFile>
          ceremony's parameters"
     );
     if let Some(revoked) = client.circuit_key(&view.id).await?.revoked {
+        own_keys::forget(&revoked.key_digest)?;
         let reason = print::foreign(revoked.reason);
         bail!("the key was revoked at {}: {reason}", revoked.at);
     }
@@ -139,7 +152,8 @@ async fn of_node(context: &Context, options: &Export) -> anyhow::Result<KeyFile>
             made(&circuit, Arc::new(params))?
         }
     };
-    let key = aureole_verify::key_file(&circuit, &stored)?;
+    let mut key = aureole_verify::key_file(&circuit, &stored)?;
+    key.presentation = crate::statement::presentation(&client, &view).await?;
     ensure!(
         view.key_digest.as_ref() == Some(&key.key_digest),
         "the node's circuit gives the key {}, and the node names another: use the node's version of this program",

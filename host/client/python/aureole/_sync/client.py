@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, TypedDict
 from .. import types
 from .._document import Document, document
 from .._encode import (
+    UNSET,
     Bytes,
     PublicInputs,
     Reference,
@@ -23,6 +24,7 @@ from .._encode import (
     elements,
     given,
     identifier,
+    named,
     plugin_path,
     segment,
 )
@@ -386,29 +388,31 @@ class Aureole(Requests):
         self,
         file: Bytes | str | Mapping[str, Any],
         *,
-        circuit: Reference | None = None,
-        key: str | None = None,
-        keys: Iterable[str] | None = None,
-        key_name: str | None = None,
-        public_inputs: PublicInputs | None = None,
-        one_of: Mapping[str, Iterable[Any]] | None = None,
+        circuit: Reference = UNSET,
+        key: str = UNSET,
+        keys: Iterable[str] = UNSET,
+        key_name: str = UNSET,
+        public_inputs: PublicInputs = UNSET,
+        one_of: Mapping[str, Iterable[Any]] = UNSET,
     ) -> types.FileVerdict:
         """Verifies a proof file, given as its bytes, its text or its parsed JSON. Name the `circuit` that you
         expect, the digest of its `key`, several digests as `keys`, or a published `key_name`. `public_inputs`
         are values that the proof must have. `one_of` lists the values of which a public input must have one.
-        An empty list is an error. The verdict is true only if the proof is valid, and then has all
-        `public_inputs` and the `key_digest` that matched."""
+        An empty list is an error, and so is `None`. The verdict is true only if the proof is valid, and then
+        has all `public_inputs` and the `key_digest` that matched."""
         if isinstance(keys, str):
             raise TypeError("`keys` is a list of digests: give one digest as `key`")
-        body = given(
-            file=file if isinstance(file, (str, Mapping)) else bytes(file).decode(errors="replace"),
-            circuit=None if circuit is None else identifier(circuit),
-            key=key,
-            keys=None if keys is None else list(keys),
-            key_name=key_name,
-            public_inputs=elements(public_inputs or {}),
-            one_of=alternatives(one_of) if one_of else None,
+        checks = named(
+            circuit=circuit, key=key, keys=keys, key_name=key_name, public_inputs=public_inputs, one_of=one_of
         )
+        forms: dict[str, Callable[[Any], Any]] = {
+            "circuit": identifier,
+            "keys": list,
+            "public_inputs": elements,
+            "one_of": alternatives,
+        }
+        body = {name: forms[name](value) if name in forms else value for name, value in checks.items()}
+        body["file"] = file if isinstance(file, (str, Mapping)) else bytes(file).decode(errors="replace")
         path = "/proofs/verify:file"
         return self._json(types.FileVerdict, "POST", path, body=body, patience=WORK_MAX)
 

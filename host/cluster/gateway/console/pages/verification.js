@@ -3,7 +3,7 @@
 
 import { get, Problem, text } from "../api.js";
 import { h, put } from "../dom.js";
-import { publicInputsDigest, receiptChecks } from "../log.js";
+import { committed, publicInputsDigest, receiptChecks } from "../log.js";
 import { hex, sha256, unbase64 } from "../sha256.js";
 import { button, checklist, doing, say } from "../ui.js";
 
@@ -23,7 +23,9 @@ const hasValues = (task, verdict) => Object.entries(task.public_inputs ?? {}).ev
 
 const ofProof = (task, proof, verdict) => [{
   name: "The proof holds for the circuit's key and the public inputs shown here.",
-  ok: verdict.outcome === "verified" && hasValues(task, verdict), note: verdict.reason && `Do not accept it: ${verdict.reason.message}.`,
+  // This page compares every public input with the task itself.
+  ok: ["verified", "not_compared"].includes(verdict.outcome) && hasValues(task, verdict),
+  note: verdict.outcome !== "not_compared" && verdict.reason && `Do not accept it: ${verdict.reason.message}.`,
 }, {
   name: "The proof has the digest that the task shows.", ok: hex(sha256(proof)) === task.proof.digest,
 }];
@@ -38,9 +40,11 @@ const ofReceipt = async (task, circuit, receipt, signal) => {
   const { leaf, opening } = receipt;
   const checks = await receiptChecks(receipt, await text("log/key", signal));
   const inputs = publicInputsDigest(task.together?.map((each) => each.public_inputs) ?? task.public_inputs, circuit.public_inputs ?? []);
+  // The leaf of an anonymous plugin hides the proof's digest.
+  const salted = opening && committed({ ...opening, public_inputs: task.proof.digest });
   return [{
     name: "The log's leaf names this task, this circuit, its key and this proof.",
-    ok: leaf.task === task.id && leaf.proof === task.proof.digest && leaf.circuit === circuit.circuit_digest && leaf.key === circuit.key_digest,
+    ok: leaf.task === task.id && [task.proof.digest, salted].includes(leaf.proof) && leaf.circuit === circuit.circuit_digest && leaf.key === circuit.key_digest,
   }, ...checks, ...(opening ? [{ name: "The receipt's public inputs are the ones shown here.", ok: opening.public_inputs === inputs }] : [])];
 };
 

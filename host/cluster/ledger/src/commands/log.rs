@@ -3,12 +3,41 @@
 use aureole_receipts::limits::{BUILD_BYTES_MAX, LEAVES_MAX};
 use aureole_receipts::{Leaf, commit};
 
+use serde::{Deserialize, Serialize};
+
+use super::Step;
 use crate::limits::BUILDS_MAX;
-use crate::{Acceptance, Completion, Digest, LogLeaf, Millis, Refusal, State, TaskId, TaskKind};
+use crate::{
+    Acceptance, Completion, Digest, LogLeaf, Millis, Outcome, Refusal, State, TaskId, TaskKind,
+};
+
+/// Records that a plugin is anonymous, so that its leaves hide the digests of its proofs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NoteAnonymous {
+    /// The plugin.
+    pub component: Digest,
+}
+
+// === impl NoteAnonymous ===
+
+impl NoteAnonymous {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        state
+            .plugin(&self.component)
+            .ok_or(Refusal::UnknownPlugin(self.component))?;
+        state.facts_mut().anonymous.insert(self.component);
+        Ok(Outcome::PluginConfigured)
+    }
+}
 
 // === impl State ===
 
 impl State {
+    /// Says whether a plugin's leaves hide the digests of its proofs.
+    pub fn is_anonymous(&self, component: &Digest) -> bool {
+        self.facts().anonymous.contains(component)
+    }
+
     /// Appends the leaf of a proof that is being accepted; other results have none.
     pub(super) fn append_leaf(
         &mut self,
@@ -30,14 +59,17 @@ impl State {
         };
         // This refuses a proof whose key is only offered.
         let ready = self.ready_circuit(&circuit);
-        let (_, facts) = ready.ok_or(Refusal::UnknownCircuit(circuit))?;
+        let (record, facts) = ready.ok_or(Refusal::UnknownCircuit(circuit))?;
         let build = Digest::of(acceptance.verifier.as_bytes());
         let leaf = Leaf {
             task: aureole_receipts::TaskId::from_bytes(*id.as_bytes()),
             circuit: facts.circuit_digest,
             key: facts.key_digest,
             public_inputs: commit(&acceptance.salt, public_inputs),
-            proof: *proof,
+            proof: match self.is_anonymous(&record.plugin) {
+                true => commit(&acceptance.salt, proof),
+                false => *proof,
+            },
             verifier: build,
             submitted_ms: task.submitted_at,
             finished_ms: now,

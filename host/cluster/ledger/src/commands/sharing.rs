@@ -213,6 +213,7 @@ impl State {
             plugin.holders.remove(tenant);
             if plugin.holders.is_empty() {
                 self.facts_mut().plugins.remove(component);
+                self.facts_mut().anonymous.remove(component);
                 self.facts_mut().later_signers.remove(component);
                 self.facts_mut().readers.retired.remove(component);
                 let circuits: Vec<_> = self.circuits_of_plugin(component).collect();

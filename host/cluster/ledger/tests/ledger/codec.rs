@@ -265,7 +265,7 @@ fn has_variants<T: DeserializeOwned>(by_level: [usize; LEVELS]) {
 #[test]
 fn the_number_of_enum_variants_is_pinned_for_each_level() {
     has_variants::<Command>([
-        34, 36, 36, 37, 38, 40, 41, 43, 44, 46, 49, 49, 50, 53, 57, 60,
+        34, 36, 36, 37, 38, 40, 41, 43, 44, 46, 49, 49, 50, 53, 57, 61,
     ]);
     has_variants::<Act>([
         12, 13, 13, 13, 13, 13, 13, 13, 13, 13, 14, 14, 15, 17, 17, 21,

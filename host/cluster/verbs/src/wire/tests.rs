@@ -228,6 +228,7 @@ fn verifications_and_the_log_keep_the_form_that_other_builds_of_a_cluster_know()
         expected: Expected::Key(key),
         expected_key: Some(key),
         expected_inputs: BTreeMap::new(),
+        lists: Vec::new(),
         file_key: key,
         file_inputs: None,
         claim: claim.clone(),

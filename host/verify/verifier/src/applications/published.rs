@@ -72,6 +72,15 @@ impl Published {
         }
     }
 
+    /// The public inputs that [`Self::check`] compares.
+    pub(crate) fn names(&self) -> Vec<&str> {
+        let ballot = self.ballot.iter().flat_map(|_| ["scope", "message"]);
+        ["root", self.application.measure()]
+            .into_iter()
+            .chain(ballot)
+            .collect()
+    }
+
     fn check_input(
         &self,
         proof: &Comparison<'_>,

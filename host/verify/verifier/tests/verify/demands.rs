@@ -4,7 +4,7 @@ use std::sync::{Arc, LazyLock};
 
 use aureole_ipa::ParamsDir;
 use aureole_ir::{CheckedCircuit, Circuit, Query, Selector};
-use aureole_proof_file::{CircuitBytes, ProofFile};
+use aureole_proof_file::{CircuitBytes, Presentation, ProofFile, Reading};
 use aureole_verify::amount::{Fault, Written};
 use aureole_verify::{
     Cause, Error, Options, Outcome, Parameters, PastaParams, Publication, Published, Recipient,
@@ -46,11 +46,11 @@ fn judge(
     verify_with(file, &recipient, &options, &Kept)
 }
 
-/// Whether the file passes under its named key. `None` is the recipient's mistake.
+/// Whether the file has the expected values under its named key. `None` is the recipient's mistake.
 fn passes(file: &ProofFile, expect: &str) -> Option<bool> {
     match judge(file, true, expect, None) {
         Err(Error::Recipient(_)) => None,
-        verdict => Some(verdict.unwrap().holds()),
+        verdict => Some(verdict.unwrap().outcome != Outcome::Invalid),
     }
 }
 
@@ -67,6 +67,59 @@ fn an_unknown_key_meets_no_expectation() {
     assert!(!verdict.holds() && verdict.expected.is_empty());
     assert_eq!(passes(&file, "lo=99"), Some(true));
     assert_eq!(passes(&file, "lo=99ABC"), None);
+}
+
+#[test]
+fn the_sender_does_not_choose_how_a_value_is_shown() {
+    let mut file = vector("look-alike-range");
+    let plain = shown(&judge(&file, true, "", None).unwrap(), 0, "lo");
+    for reading in [Reading::Text, Reading::Time, Reading::Bytes] {
+        file.presentation
+            .public_inputs
+            .insert("lo".to_owned(), reading);
+        assert_eq!(
+            shown(&judge(&file, true, "", None).unwrap(), 0, "lo"),
+            plain
+        );
+    }
+    assert_eq!(plain, "99");
+}
+
+#[test]
+fn a_sender_cannot_take_back_what_the_recipients_own_plugin_requires() {
+    let file = vector("look-alike-range");
+    let schema = |compare| json!({"x-aureole": {"compare": compare}});
+    let declared = schema(json!({"required": ["lo"], "together": [["lo", "hi"]]}));
+    let hi = shown(&judge(&file, true, "", None).unwrap(), 0, "hi");
+    for (schema, list, outcome) in [
+        (&declared, None, Outcome::NotCompared),
+        (&declared, Some("lo=99|98".to_owned()), Outcome::NotCompared),
+        (
+            &declared,
+            Some(format!("lo,hi=98,{hi}|99,1")),
+            Outcome::Invalid,
+        ),
+        (
+            &declared,
+            Some(format!("Lo,Hi=98,1|99,{hi}")),
+            Outcome::Verified,
+        ),
+        (
+            &schema(json!("lo")),
+            Some("lo=99".to_owned()),
+            Outcome::NotCompared,
+        ),
+    ] {
+        let recipient = Recipient {
+            one_of: list.iter().map(|it| it.parse().unwrap()).collect(),
+            ..Recipient::default()
+        };
+        let mut options = Options::default();
+        options.own_key = Some(file.key_digest.clone());
+        options.own_presentation = Some(Presentation::of_schema(schema));
+        let verdict = verify_with(&file, &recipient, &options, &Kept).unwrap();
+        assert_eq!(verdict.outcome, outcome, "{list:?}: {:?}", verdict.reason);
+    }
 }
 
 #[test]
@@ -119,6 +172,7 @@ fn a_balance_must_be_of_the_published_list_under_a_known_key() {
     let file = vector("liabilities");
     let alone = judge(&file, false, "", None).unwrap();
     assert_eq!(alone.published, Some(Publication::NotCompared));
+    assert_eq!(alone.outcome, Outcome::NotCompared);
     let [root, total] = ["root", "total"].map(|name| shown(&alone, 0, name));
     let with = |file, published| judge(file, false, "", Some(&published)).unwrap();
     let right = json!({"root": root, "total": total});
@@ -147,7 +201,7 @@ fn each_asset_of_a_customers_file_is_compared_on_its_own() {
         json!({"asset": asset, "root": shown(&verdict, at, "root"), "total": shown(&verdict, at, "total")})
     });
     let mut published = json!({"date": "2027-03-31", "assets": assets});
-    assert!(verdict.holds());
+    assert_eq!(verdict.outcome, Outcome::NotCompared);
     assert!(
         judge(&file, false, "balance=20 ETH;asset=ETH", Some(&published))
             .unwrap()

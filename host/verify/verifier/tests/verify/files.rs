@@ -44,6 +44,13 @@ fn a_malformed_file_is_refused_with_its_fault() {
         (text.replace("proof/1", "proof/2"), "`aureole-proof/2`"),
         (with(r#""\u001b": 1"#), "unknown field `\\u{1b}`"),
         (with(r#""proof": """#), "duplicate field `proof`"),
+        (
+            with(&format!(
+                r#""attachment": [{}0]"#,
+                r#"{"\"":1},"#.repeat(10_000)
+            )),
+            "too many tiny",
+        ),
         (with(r#""inputs": 0"#), "from 1 to 64"),
     ] {
         let error = ProofFile::read(bad.as_bytes()).unwrap_err().to_string();

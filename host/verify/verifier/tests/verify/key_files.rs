@@ -4,7 +4,8 @@ use aureole_backend::circuit_limits;
 use aureole_ir::Circuit;
 use aureole_proof_file::{CircuitBytes, KeyFile, ProofFile, Revocation};
 use aureole_verify::{
-    Computed, Error, Options, ReasonCode, Recipient, Trust, Verdict, key_file, verify, verify_with,
+    Computed, Error, Options, ReasonCode, Recipient, Trust, Verdict, key_file, key_file_digest,
+    verify, verify_with,
 };
 
 use crate::{has_high_degrees, vector};
@@ -37,6 +38,8 @@ fn a_small_file_has_the_verdict_of_the_whole_one_under_the_committed_key_file() 
     assert_eq!(made.key_digest, whole.key_digest);
     let expected = Verdict {
         trust: Trust::Named,
+        key_file_digest: Some(key_file_digest(&key).unwrap()),
+        first_party: None,
         ..verify(&whole, &Recipient::default(), &Computed).unwrap()
     };
     assert!(expected.holds());
@@ -46,6 +49,30 @@ fn a_small_file_has_the_verdict_of_the_whole_one_under_the_committed_key_file() 
     }
     let alone = verify(&small("preimage-evm"), &Recipient::default(), &Computed);
     assert!(alone.unwrap_err().to_string().contains("key file"));
+}
+
+#[test]
+fn a_key_file_with_other_names_does_not_show_the_authors_digest() {
+    if !has_high_degrees() {
+        return;
+    }
+    let (real, mut file) = (
+        key_of(&vector("preimage-evm")).unwrap(),
+        small("preimage-evm"),
+    );
+    let mut outline = Circuit::decode(&real.outline.bytes().unwrap()).unwrap();
+    "root".clone_into(&mut outline.public_inputs[0].name);
+    "root".clone_into(&mut file.public_inputs[0].name);
+    let renamed = KeyFile {
+        outline: CircuitBytes::compressed(&outline.encode()),
+        ..real.clone()
+    };
+    let verdict = judge(&file, &renamed).unwrap();
+    assert_ne!(
+        verdict.key_file_digest.unwrap(),
+        key_file_digest(&real).unwrap()
+    );
+    assert_eq!(verdict.first_party, None);
 }
 
 #[test]

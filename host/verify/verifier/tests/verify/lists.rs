@@ -62,7 +62,11 @@ fn the_rows_of_a_public_input_are_not_a_list_of_values() {
     let wide = inputs.find(|input| input.hex.len() > 1).unwrap();
     let (name, rows) = (&wide.name, wide.hex.join(","));
     let other = vec!["0x1"; wide.hex.len()].join(",");
-    let holds = |list: String| judge("liabilities", &with_lists(&[&list])).holds();
+    let holds = |list: String| {
+        !judge("liabilities", &with_lists(&[&list]))
+            .expected
+            .is_empty()
+    };
     assert!(holds(format!("{name}={other}|{rows}")));
     assert!(!holds(format!("{name}={}", wide.hex.join("|"))));
 }

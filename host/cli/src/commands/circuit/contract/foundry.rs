@@ -7,6 +7,8 @@ use std::path::Path;
 use anyhow::{Context as _, ensure};
 use aureole_client::rest;
 use aureole_ir::PublicInput;
+use aureole_proof_file::public_input_named;
+use serde::Serialize;
 use serde_json::json;
 
 use crate::bundle::{Bundle, CALLDATA};
@@ -22,9 +24,17 @@ pub(super) const VERIFIER: &str = "src/Verifier.sol";
 pub(super) const NEEDS_PROOF: &str = "the project's test needs a proof of this circuit: make one with `aureole prove \
     --for evm -o proof` or `aureole plugin prove --for evm -o proof`, and add `--proof proof`";
 
-/// The public inputs that name a group or a vote. Anybody can prove membership in a group of their own, and a member
-/// has another nullifier in each scope, so the application accepts one value of each.
-const FIXED: [&str; 3] = ["root", "last_index", "scope"];
+/// The most values that an application compares with constants. Each takes some 80 bytes of its code.
+const FIXED_VALUES_MAX: usize = 128;
+
+/// The names that the template has already.
+const TAKEN: [&str; 5] = [
+    "INPUTS",
+    "NULLIFIER_END",
+    "NULLIFIER_START",
+    "STATEMENTS",
+    "VERIFIER",
+];
 
 macro_rules! template {
     ($name:literal) => {
@@ -52,7 +62,17 @@ pub(super) struct Project<'a> {
     pub(super) statements: u32,
     /// The name of the public input that the application stores.
     pub(super) nullifier: Option<&'a str>,
+    /// The names of the public inputs that may have any value. All others are fixed.
+    pub(super) free: &'a [String],
     pub(super) calldata: Vec<u8>,
+}
+
+/// What an application does with each public input.
+#[derive(Default, Serialize)]
+pub(super) struct Checks {
+    pub(super) nullifier: String,
+    pub(super) fixed: Vec<String>,
+    pub(super) unchecked: Vec<String>,
 }
 
 /// Refuses a folder in which a project would replace the user's files.
@@ -125,7 +145,18 @@ pub(super) async fn prove_example(folder: &Path, recorded: &Recorded) -> anyhow:
 // === impl Project ===
 
 impl Project<'_> {
-    pub(super) fn write(&self, folder: &Path) -> anyhow::Result<()> {
+    /// Returns the position of the public input that an option names.
+    fn position(&self, option: &str, typed: &str) -> anyhow::Result<usize> {
+        let name = public_input_named(typed, |name| self.inputs.iter().any(|it| it.name == name));
+        let found = self.inputs.iter().position(|input| input.name == name);
+        let listed = super::listed(self.inputs);
+        found.with_context(|| {
+            format!("{option}: the circuit has no public input `{typed}`; it has {listed}")
+        })
+    }
+
+    /// Writes the project, and returns what its application does with the public inputs.
+    pub(super) fn write(&self, folder: &Path) -> anyhow::Result<Checks> {
         let rows = |inputs: &[PublicInput]| {
             inputs
                 .iter()
@@ -137,20 +168,20 @@ impl Project<'_> {
             each > 0,
             "the circuit has no public input that could be a nullifier: write only the verifier, with -o"
         );
-        let name = self.nullifier.unwrap_or("nullifier");
-        let (nullifier, start, end) = match self.inputs.iter().position(|input| input.name == name)
-        {
-            Some(at) => (
-                format!("the public input `{name}`"),
-                rows(&self.inputs[..at]),
-                rows(&self.inputs[..=at]),
-            ),
-            None if self.nullifier.is_none() => ("all public inputs".to_owned(), 0, each),
-            None => anyhow::bail!(
-                "--nullifier: the circuit has no public input `{name}`; it has {}",
+        let nullifier = self.nullifier.with_context(|| {
+            format!(
+                "name the public input that the application accepts only once, with --nullifier; the circuit has {}. \
+                 The others must have the values of the test's proof, unless --free names them",
                 super::listed(self.inputs)
-            ),
-        };
+            )
+        })?;
+        let nullifier = self.position("--nullifier", nullifier)?;
+        let (start, end) = (
+            rows(&self.inputs[..nullifier]),
+            rows(&self.inputs[..=nullifier]),
+        );
+        let free = self.free.iter().map(|name| self.position("--free", name));
+        let free = free.collect::<anyhow::Result<Vec<_>>>()?;
         let parts = self
             .calldata
             .split_at_checked(32 * each * self.statements as usize);
@@ -159,27 +190,47 @@ impl Project<'_> {
         let proof = json!({"publicInputs": Vec::from_iter(words.chunks(32).map(digits)), "proof": digits(proof)});
 
         let (mut constants, mut comparisons) = (String::new(), String::new());
-        for (at, input) in self.inputs.iter().enumerate() {
-            if input.rows != 1 || !FIXED.contains(&input.name.as_str()) {
+        let (mut checks, mut fixed_values) = (Checks::default(), 0);
+        for (at, PublicInput { name, .. }) in self.inputs.iter().enumerate() {
+            if at == nullifier {
+                checks.nullifier.clone_from(name);
                 continue;
             }
-            let (index, constant) = (rows(&self.inputs[..at]), input.name.to_uppercase());
-            let values = Vec::from_iter(words.chunks(32).skip(index).step_by(each).map(digits));
+            if free.contains(&at) {
+                checks.unchecked.push(name.clone());
+                continue;
+            }
+            checks.fixed.push(name.clone());
+            let indices = rows(&self.inputs[..at])..rows(&self.inputs[..=at]);
+            fixed_values += indices.len();
             ensure!(
-                values.iter().all(|it| *it == values[0]),
-                "the proof's inputs differ in `{}`, and the application accepts one value: give --proof a proof \
-                 for one group and scope",
-                input.name
+                fixed_values <= FIXED_VALUES_MAX,
+                "the application can fix {FIXED_VALUES_MAX} values, and `{name}` makes more: add --free {name}, and \
+                 compare it in your own code"
             );
-            write!(
-                constants,
-                "\n    uint256 public constant {constant} = {};",
-                values[0]
-            )?;
-            write!(
-                comparisons,
-                "\n            if (values[{index}] != {constant}) revert OtherGroupOrScope();"
-            )?;
+            for index in indices.clone() {
+                let values = Vec::from_iter(words.chunks(32).skip(index).step_by(each).map(digits));
+                ensure!(
+                    values.iter().all(|it| *it == values[0]),
+                    "the proof's inputs differ in `{name}`, and the application accepts one value: give --proof \
+                     another proof, or add --free {name}"
+                );
+                let mut constant = name
+                    .to_uppercase()
+                    .replace(|it: char| !it.is_ascii_alphanumeric(), "_");
+                while TAKEN.contains(&&*constant) || constants.contains(&format!(" {constant} ")) {
+                    write!(constant, "_{}", index - indices.start)?;
+                }
+                write!(
+                    constants,
+                    "\n    uint256 public constant {constant} = {};",
+                    values[0]
+                )?;
+                write!(
+                    comparisons,
+                    "\n            if (values[{index}] != {constant}) revert OtherFixedInput();"
+                )?;
+            }
         }
 
         let filled = TEMPLATES.map(|(file, template)| {
@@ -191,7 +242,7 @@ impl Project<'_> {
                 .replace("%END%", &end.to_string())
                 .replace("%CONSTANTS%", &constants)
                 .replace("%COMPARISONS%", &comparisons)
-                .replace("%NULLIFIER%", &nullifier);
+                .replace("%NULLIFIER%", &checks.nullifier);
             (file, text)
         });
         let own = [
@@ -204,6 +255,6 @@ impl Project<'_> {
                 .and_then(|()| fs::write(&path, text))
                 .with_context(|| format!("could not write {}", path.display()))?;
         }
-        Ok(())
+        Ok(checks)
     }
 }

@@ -1,15 +1,18 @@
 //! `aureole plugin build` for circom: translates its output, and checks that the plugin has lost no constraint.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, BufReader, Read as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use aureole_build::Component;
 use aureole_circom::{Error, Sources, Translated};
 use aureole_circom_check::R1cs;
 use aureole_ir::Limits;
+use aureole_proof_file::public_name;
 use aureole_prover::K_MAX;
 use indicatif::ProgressBar;
 use serde_json::json;
@@ -22,6 +25,9 @@ use crate::{print, progress};
 
 /// A circuit with fewer constraints has a short proof with any optimisation.
 const HINT_FROM_CONSTRAINTS: u32 = 1000;
+
+/// How much older than the R1CS another file of its compilation may be.
+const SAME_COMPILATION: Duration = Duration::from_secs(5);
 
 /// What circom writes for one circuit.
 struct Files {
@@ -64,7 +70,7 @@ pub(super) async fn build(
         Files::beside(path, &stem, options)
     };
     let spinner = progress::spinner(context.output, "reading the constraints");
-    let built = checked_component(&files, &name, version, &spinner).await;
+    let built = checked_component(&files, options, &name, version, &spinner).await;
     spinner.finish_and_clear();
     let component = built?;
     component.write(&out)?;
@@ -73,6 +79,7 @@ pub(super) async fn build(
 
 async fn checked_component(
     files: &Files,
+    options: &Circom,
     name: &str,
     version: &str,
     spinner: &ProgressBar,
@@ -81,7 +88,7 @@ async fn checked_component(
     let Translated {
         module,
         certificate,
-    } = translate(files, &r1cs, name, version, spinner)?;
+    } = translate(files, options, &r1cs, name, version, spinner)?;
     let component = Component {
         version: version.to_owned(),
         ..Component::from_module(name, module)?
@@ -111,6 +118,10 @@ async fn checked_component(
             "checked: {} rows (k = {}) imply all {} constraints",
             shape.rows_used, shape.k, r1cs.constraint_count
         ));
+        let names = Vec::from_iter(circuit.circuit().public_inputs.iter().map(|it| it.name.as_str()));
+        if !names.is_empty() {
+            print::remark(format_args!("public inputs, in their order: {}", names.join(", ")));
+        }
         if r1cs.constraint_count >= HINT_FROM_CONSTRAINTS && !has_linear_constraint(&r1cs) {
             print::remark("note: this looks like the output of `circom --O2`; that of `--O1` often proves several times faster");
         }
@@ -137,6 +148,7 @@ fn read_r1cs(path: &Path) -> anyhow::Result<R1cs> {
 
 fn translate(
     files: &Files,
+    options: &Circom,
     r1cs: &R1cs,
     name: &str,
     version: &str,
@@ -152,7 +164,21 @@ fn translate(
     let witness_module =
         witness_module.with_context(|| missing(&files.witness_module, "--witness"))?;
     let sym = File::open(&files.sym).with_context(|| missing(&files.sym, "--sym"))?;
+    for (file, named, option) in [
+        (&files.sym, &options.sym, "--sym"),
+        (&files.witness_module, &options.witness, "--witness"),
+    ] {
+        ensure!(
+            named.is_some() || !is_much_older(file, &files.r1cs)?,
+            "{} is older than {}, so it may give values the wrong names: compile once with `--r1cs --wasm --sym`, or \
+             name the file with {option} if it is of the same compilation",
+            file.display(),
+            files.r1cs.display()
+        );
+    }
     let sources = Sources {
+        public_names: &public_names(&options.public_names)?,
+        has_receipts: options.receipts,
         r1cs,
         sym: &mut BufReader::new(sym),
         witness_module: &witness_module,
@@ -165,6 +191,28 @@ fn translate(
         Error::Sym(error) => anyhow!("{} {error}", files.sym.display()),
         Error::Module(error) => anyhow!("{} {error}", files.witness_module.display()),
     })
+}
+
+/// circom writes the R1CS first, and a copy or a checkout writes all files within moments.
+fn is_much_older(file: &Path, r1cs: &Path) -> io::Result<bool> {
+    let (own, r1cs) = (
+        fs::metadata(file)?.modified()?,
+        fs::metadata(r1cs)?.modified()?,
+    );
+    Ok(r1cs
+        .duration_since(own)
+        .is_ok_and(|age| age > SAME_COMPILATION))
+}
+
+fn public_names(given: &[String]) -> anyhow::Result<BTreeMap<String, String>> {
+    let each = given.iter().map(|pair| {
+        let parts = pair.split_once('=').filter(|(_, name)| public_name(name) == *name);
+        let (signal, name) = parts.with_context(|| {
+            format!("--public-name {pair}: write SIGNAL=NAME, with a name of small letters, digits and _, such as N=big_n")
+        })?;
+        Ok((signal.to_owned(), name.to_owned()))
+    });
+    each.collect()
 }
 
 /// Runs circom, whose own messages name the line of a mistake.

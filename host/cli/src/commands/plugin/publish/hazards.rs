@@ -1,4 +1,5 @@
-//! Known ways to forge a plugin's proofs that no search shows: unsound gadgets, and undeclared accumulators.
+//! Known ways to forge a plugin's proofs that no search shows: unsound gadgets, undeclared accumulators, and
+//! a search that has no example.
 //!
 //! They are findings without places, so that `audit.toml` can accept them.
 
@@ -22,6 +23,16 @@ pub(super) fn of_gadgets(warnings: &[String]) -> Vec<Finding> {
         finding("unsound_gadget", region, warning.clone())
     });
     each.collect()
+}
+
+/// The finding for a plugin that gives the search no input to start from.
+pub(super) fn of_no_example() -> Finding {
+    let title = "the search for a forged proof needs a good input: give one with --input FILE";
+    finding(
+        Finding::NOT_SEARCHED,
+        "no example".to_owned(),
+        title.to_owned(),
+    )
 }
 
 /// The warnings for a component's file, which has no list of packages. The paths in its panic messages name them.

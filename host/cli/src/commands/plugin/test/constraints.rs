@@ -1,5 +1,5 @@
-//! A short search for missing constraints in each example that gave a proof, which only warns, and the verdicts on the
-//! impossible examples.
+//! A short search for missing constraints in each example that gave a proof, and the verdicts on the impossible
+//! examples. A forged proof or a failed search fails the test, and other findings are warnings.
 
 use aureole_audit::{Finding, Report, Verdict};
 
@@ -9,14 +9,14 @@ use crate::commands::plugin::examples::{self, Example};
 use crate::context::Context;
 use crate::print;
 
-/// The report for all examples, if there was one to search, and its warnings.
+/// The report for all examples, if there was one to search, its warnings, and whether the test fails.
 pub(super) async fn search(
     context: &Context,
     bench: &Bench,
     (file, reveal): (&AuditFile, bool),
     examples: &[Example],
     outcomes: &mut [Outcome],
-) -> (Option<Report>, Vec<String>) {
+) -> (Option<Report>, Vec<String>, bool) {
     let auditor = Auditor {
         context,
         host: &bench.host,
@@ -27,6 +27,7 @@ pub(super) async fn search(
         reveal,
     };
     let (mut reports, mut warnings) = (Vec::new(), Vec::new());
+    let mut fails = false;
     for (key, (recording, samples)) in &bench.circuits {
         let impossible = bench.impossible.get(key).map_or(&[][..], Vec::as_slice);
         let positions = samples.iter().map(|it| &it.example).chain(impossible);
@@ -44,12 +45,15 @@ pub(super) async fn search(
             .search(recording, &searched)
             .await
             .unwrap_or_else(|error| {
+                fails = true;
                 warnings.push(format!(
                     "the search for missing constraints failed: {error:#}"
                 ));
                 Report::default()
             });
         file.accepted.apply(&recording.params, &mut report);
+        // Before the merge, in which a finding with more places replaces one with a forgery.
+        fails |= report.open().any(|it| it.forgery().is_some());
         let mut forged = report.findings.iter().filter(|it| it.rule == "impossible");
         for (at, judgement) in impossible.iter().zip(report.judgements()) {
             let outcome = &mut outcomes[*at];
@@ -72,13 +76,16 @@ pub(super) async fn search(
     if report.as_ref().is_some_and(|report| !report.finished) {
         warnings.push("the search for missing constraints is unfinished: `aureole plugin fuzz` runs it to the end".to_owned());
     }
-    (report, warnings)
+    (report, warnings, fails)
 }
 
 /// What the test's last line adds about the search.
 pub(super) fn summary(report: &Report) -> &'static str {
     match report.open().next() {
-        _ if report.open().any(|it| it.rule == "impossible") => {
+        _ if report
+            .open()
+            .any(|it| it.rule == "impossible" || it.forgery().is_some()) =>
+        {
             ", and a proof can be forged: --forge DIR writes it"
         }
         Some(first) if first.rule == Finding::NOT_SEARCHED => {

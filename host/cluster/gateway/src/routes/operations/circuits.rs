@@ -191,6 +191,7 @@ fn contract() -> Operation {
         )
         .with(parameters::circuit())
         .answers::<Contract>(200, &[], "The contract and its cost on the chain.")
+        .refuses([aureole_api::codes::verifying_key::REVOKED])
         .refuses([
             circuit::UNKNOWN,
             circuit::NOT_READY,

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use aureole_api::Problem;
 use aureole_api::codes::{proof, request, verifying_key};
-use aureole_api::rest::{Elements, VerifyFileRequest};
+use aureole_api::rest::{Elements, TOGETHER_INPUTS_MAX, VerifyFileRequest};
 use aureole_ledger::{CircuitId, Digest};
 use aureole_verbs::{Claim, Expected, GetVerifyingKey};
 
@@ -33,7 +33,7 @@ pub(super) struct ChosenKey {
 }
 
 /// The request's `one_of`, as big-endian elements.
-pub(super) struct AcceptedValues(BTreeMap<String, BTreeSet<Vec<[u8; 32]>>>);
+pub(super) struct AcceptedValues(Vec<(String, BTreeSet<Vec<[u8; 32]>>)>);
 
 // === impl AcceptedKeys ===
 
@@ -141,7 +141,7 @@ impl AcceptedValues {
             .flatten()
             .map(|value| value.texts().len() + 2);
         admit_values(counts.sum(), "/one_of", reservation)?;
-        let mut lists = BTreeMap::new();
+        let mut lists = Vec::new();
         for (name, values) in one_of {
             if values.is_empty() {
                 let detail = "the list is empty, so no proof could pass: give at least one value";
@@ -155,9 +155,21 @@ impl AcceptedValues {
                         .at(format!("{}/{index}", pointer(name)))
                 })
             });
-            lists.insert(name.clone(), values.collect::<Result<_, _>>()?);
+            lists.push((name.clone(), values.collect::<Result<_, _>>()?));
         }
         Ok(Self(lists))
+    }
+
+    /// Gives each public input in the lists' names another name.
+    pub(super) fn renamed(mut self, named: impl Fn(&str) -> String) -> Self {
+        for (name, _) in &mut self.0 {
+            *name = Vec::from_iter(name.split(',').map(|part| named(part.trim()))).join(",");
+        }
+        self
+    }
+
+    pub(super) fn names(&self) -> Vec<String> {
+        self.0.iter().map(|(name, _)| name.clone()).collect()
     }
 
     /// Returns why a proof of so many inputs is invalid, if one of them has a value outside a list.
@@ -167,22 +179,32 @@ impl AcceptedValues {
             let misfit = |detail: String| {
                 Problem::new(proof::PUBLIC_INPUTS_LENGTH, detail).at(pointer(name))
             };
-            let Some(elements) = claim.public_inputs.get(name) else {
-                let known =
-                    Vec::from_iter(claim.public_inputs.keys().map(String::as_str)).join(", ");
-                let name = name.escape_debug();
-                return Err(misfit(format!(
-                    "`{name}` is not a public input of the circuit; it has: {known}"
-                )));
-            };
-            let rows = (elements.len() / inputs.max(1) as usize).max(1);
+            // The elements of each input, name after name.
+            let mut values = vec![Vec::new(); inputs.clamp(1, TOGETHER_INPUTS_MAX) as usize];
+            for (index, part) in name.split(',').enumerate() {
+                let is_repeated = name.split(',').take(index).any(|earlier| earlier == part);
+                let found = claim.public_inputs.get(part).filter(|_| !is_repeated);
+                let Some(elements) = found else {
+                    let known =
+                        Vec::from_iter(claim.public_inputs.keys().map(String::as_str)).join(", ");
+                    let part = part.escape_debug();
+                    return Err(misfit(format!(
+                        "`{part}` is repeated, or is not a public input of the circuit; it has: {known}"
+                    )));
+                };
+                let rows = (elements.len() / values.len()).max(1);
+                for (value, own) in values.iter_mut().zip(elements.chunks(rows)) {
+                    value.extend_from_slice(own);
+                }
+            }
+            let rows = values.first().map_or(0, Vec::len);
             if let Some(value) = accepted.iter().find(|value| value.len() != rows) {
                 return Err(misfit(format!(
                     "a value of the list has {} elements, and `{name}` has {rows}: each value is a list of all its rows",
                     value.len()
                 )));
             }
-            if !elements.chunks(rows).all(|value| accepted.contains(value)) {
+            if !values.iter().all(|value| accepted.contains(value)) {
                 reason = Some(format!(
                     "the public input `{name}` has none of the values in `one_of`"
                 ));

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use aureole_api::rest::{FileVerdict, VerifyFileRequest};
 use aureole_api::{Problem, codes::proof};
 use aureole_ledger::Digest;
+use aureole_proof_file::public_input_named;
 use aureole_verbs::{Claim, VerifyFile};
 use serde::Deserialize;
 use serde_json::Value;
@@ -84,10 +85,19 @@ pub(super) fn parse(
             return Err(refuse("an earlier public input has the same name"));
         }
     }
+    // Only a file with the circuit's names is valid, so its names can stand for the circuit's.
+    let named = |typed: &str| public_input_named(typed, |name| public_inputs.contains_key(name));
+    let mut expected_inputs = BTreeMap::new();
+    for (typed, value) in elements(&asked.public_inputs, "")? {
+        if expected_inputs.insert(named(&typed), value).is_some() {
+            let detail = "two names mean the same public input: give only one";
+            return Err(Problem::new(proof::PUBLIC_INPUTS_LENGTH, detail).at("/public_inputs"));
+        }
+    }
     Ok(SentFile {
         keys,
-        values,
-        expected_inputs: elements(&asked.public_inputs, "")?,
+        values: values.renamed(named),
+        expected_inputs,
         file_key: file
             .key_digest
             .parse()
@@ -124,6 +134,7 @@ impl SentFile {
             expected: chosen.expected,
             expected_key: chosen.key,
             expected_inputs: self.expected_inputs,
+            lists: self.values.names(),
             file_key: self.file_key,
             file_inputs: self.file_inputs,
             claim: self.claim,

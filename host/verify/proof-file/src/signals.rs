@@ -1,0 +1,37 @@
+//! The name that a circom signal has as a public input.
+
+/// A public input's name has at most 63 characters, and 0.2.0 kept some of them for a number.
+const PUBLIC_NAME_MAX: usize = 58;
+
+/// Returns the public input that a user means: the one with this name, or the one for a signal with this spelling.
+pub fn public_input_named(typed: &str, has_input: impl Fn(&str) -> bool) -> String {
+    let name = public_name(typed);
+    // 0.2.0 numbered signals whose names met, so the plain name may then be another signal's.
+    match !has_input(typed) && has_input(&name) && !has_input(&format!("{name}_2")) {
+        true => name,
+        false => typed.to_owned(),
+    }
+}
+
+/// `merkleRoot` becomes `merkle_root`. The names are a part of the circuit's digest, so this must never change.
+#[must_use]
+pub fn public_name(signal: &str) -> String {
+    let mut name = String::new();
+    if !signal.starts_with(|first: char| first.is_ascii_alphabetic()) {
+        name.push('s');
+    }
+    let mut follows_word = false;
+    for character in signal.chars() {
+        if character.is_ascii_uppercase() && follows_word {
+            name.push('_');
+        }
+        follows_word = character.is_ascii_lowercase() || character.is_ascii_digit();
+        name.push(if character.is_ascii_alphanumeric() {
+            character.to_ascii_lowercase()
+        } else {
+            '_'
+        });
+    }
+    name.truncate(PUBLIC_NAME_MAX);
+    name
+}
