@@ -430,7 +430,8 @@ impl Cluster {
                     *votes.entry(leader).or_default() += 1;
                 }
             }
-            let majority = usize::from(self.layout.coordinators / 2 + 1);
+            let members = usize::from(self.layout.coordinators).saturating_sub(self.outside.len());
+            let majority = members / 2 + 1;
             let leader = votes.into_iter().find(|(_, votes)| *votes >= majority);
             let leader = leader.map(|(id, _)| format!("c{id}"));
             Ok(leader.filter(|name| self.server(name).is_ok_and(Server::runs)))
@@ -568,9 +569,10 @@ fn output(command: &mut Command) -> anyhow::Result<String> {
     let output = command.output()?;
     ensure!(
         output.status.success(),
-        "{command:?} ended with {}: {}",
+        "{command:?} ended with {}: {}{}",
         output.status,
-        String::from_utf8_lossy(&output.stderr)
+        String::from_utf8_lossy(&output.stderr),
+        String::from_utf8_lossy(&output.stdout)
     );
     Ok(String::from_utf8(output.stdout)?)
 }

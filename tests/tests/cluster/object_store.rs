@@ -192,8 +192,16 @@ async fn a_restored_cluster_removes_no_blob_until_it_takes_the_store_over() -> a
         let restored = log_key(cluster).await?;
         ensure!(restored != first, "the restore was not noticed");
         cluster.trust(restored);
-        let collected = cluster.operate(&["gc"]).await?;
-        ensure!(collected.contains("--take-over"), "{collected}");
+        let refused = cluster
+            .operate(&["gc"])
+            .await
+            .map_err(|why| why.to_string());
+        ensure!(
+            refused
+                .as_ref()
+                .is_err_and(|why| why.contains("--take-over")),
+            "{refused:?}"
+        );
         assert_eq!(move_blobs(cluster, &[]).await?["collects"], false);
         let taken = move_blobs(cluster, &["--take-over"]).await?;
         assert_eq!(taken["collects"], true);
