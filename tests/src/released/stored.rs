@@ -158,10 +158,10 @@ fn verify(folder: &Path, name: &str) -> anyhow::Result<Value> {
         true => folder.join(PARAMS),
         false => params_dir()?,
     };
-    // A member's proof passes only for a named group.
-    let group = ["root", "last_index", "scope"].map(|input| {
+    // These proofs pass only for a named group or list.
+    let group = ["root", "last_index", "scope", "total"].map(|input| {
         let value = bundle["public_inputs"][input][0].as_str()?;
-        name.ends_with("member")
+        (name.ends_with("member") || name.ends_with("liabilities"))
             .then(|| format!(" --expect {input}={value}"))
     });
     let group = String::from_iter(group.into_iter().flatten());
