@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use aureole_client::Client;
-use aureole_client::rest::{TaskRequest, WebhookRequest};
+use aureole_client::rest::{PluginSettingsRequest, TaskRequest, WebhookRequest};
 use aureole_tests::cli::{self, CommandOutput};
 use aureole_tests::{KEY, Node, Options, PATIENCE, Receiver, eventually, preimage_input};
 use serde_json::json;
@@ -66,6 +66,15 @@ async fn erasures_shares_and_webhooks_that_were_withdrawn_after_the_backup_stay_
     ] {
         run(&format!("plugin share {line}"))?;
     }
+    run("admin tenant set vendor")?;
+    let vendor =
+        Client::new(&url)?.with_key(run("admin key new --tenant vendor --role author")?.trim());
+    let upload = vendor.upload_plugin(
+        aureole_tests::plugin("preimage")?.into(),
+        PATIENCE,
+        |_, _| {},
+    );
+    let vendors = upload.await?.0.digest;
     let webhook = WebhookRequest {
         url: receiver.url(),
         events: None,
@@ -84,6 +93,10 @@ async fn erasures_shares_and_webhooks_that_were_withdrawn_after_the_backup_stay_
     let task = node.done(&client.submit(&request).await?.id).await?.id;
     script(folder, "backup.sh", &["--running", "backup", "data"])?.text()?;
 
+    vendor
+        .configure_plugin(&vendors, &PluginSettingsRequest::use_only(true))
+        .await?;
+    run("admin tenant suspend vendor")?;
     client.erase(&task).await?;
     client.delete_webhook(&deleted.id).await?;
     let secret = client.rotate_webhook_secret(&rotated.id).await?.secret;
@@ -102,7 +115,7 @@ async fn erasures_shares_and_webhooks_that_were_withdrawn_after_the_backup_stay_
     node.restart()?;
     let client = node.client()?;
     let said = run("admin finish-restore --data-dir data --from old")?;
-    assert_eq!(said.matches("repeated").count(), 7, "{said}");
+    assert_eq!(said.matches("repeated").count(), 8, "{said}");
 
     let shown = client.task(&task, Duration::ZERO).await?;
     ensure!(

@@ -154,7 +154,10 @@ async fn carry_out(
     let mut all = request.listed;
     all.extend(request.typed.into_iter().map(Withdrawal::Revoked));
     let (repeater, mut revoked) = (Repeater::new(coordinator, desk, &all)?, Vec::new());
-    for withdrawal in &all {
+    // Suspensions come last, because the ledger refuses to configure a suspended tenant's plugin.
+    let mut all = Vec::from_iter(&all);
+    all.sort_by_key(|it| matches!(it, Withdrawal::Revoked(RevokedId::Tenant(_))));
+    for withdrawal in all {
         let repeated = repeater.repeat(withdrawal).await;
         if repeated.map_err(|why| failed(format!("{withdrawal}: {why}")))? {
             revoked.push(withdrawal.to_string());

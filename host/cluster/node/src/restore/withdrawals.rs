@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::RevokedId;
 
-/// Something that a restore must not bring back. They are repeated in this order.
+/// Something that a restore must not bring back. They are repeated in this order, but suspensions last.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Withdrawal {
     /// A credential, a tenant or a verifying key.
