@@ -220,7 +220,7 @@ pub enum ParamsFault {
     Powers,
     /// The secret is 1.
     #[error(
-        "nobody has contributed to this ceremony, so anybody can forge its proofs: take a finished ceremony's file"
+        "the file has no contribution, so its secret is 1 and proofs can be forged: import a finished ceremony's file"
     )]
     NoContribution,
     /// The points for evaluations do not match the powers.

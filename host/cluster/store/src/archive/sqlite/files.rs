@@ -52,7 +52,7 @@ pub(super) fn with_ending(path: &Path, ending: &str) -> PathBuf {
     name.into()
 }
 
-/// Creates a file if there is none, and brings its schema up to date.
+/// Creates the archive's file if it is missing, and applies the migrations that it lacks.
 pub(super) async fn prepare(path: &Path) -> Result<(), ArchiveError> {
     let place = || path.display().to_string();
     let unopened = |source| ArchiveError::Open {
