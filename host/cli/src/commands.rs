@@ -23,7 +23,7 @@ pub(crate) mod params;
 pub(crate) mod plugin;
 mod prove;
 mod receipts;
-mod recorded;
+pub(crate) mod recorded;
 pub(crate) mod restore;
 mod reverify;
 mod serve;

@@ -54,14 +54,17 @@ export class MerkleTree extends Tree<Element> {
   path(index: number): Path;
 }
 
-/** The LeanIMT of `member` and `lean-imt`: a node without a sibling is its own parent. An empty one has no root. */
+/** The LeanIMT of `lean-imt`: a node without a sibling is its own parent. An empty one has no root. */
 export class LeanTree extends Tree<Element> {
   constructor(leaves: Iterable<Element>, options: TreeOptions);
-  /** The `path` in an input of `member`. It leaves out the heights without a sibling. */
+  /** It leaves out the heights without a sibling. */
   path(index: number): LeanPath;
   /** The same with 0 at those heights, as the SDK's `lean_imt::Path` takes it. */
   paddedPath(index: number): LeanPath;
 }
+
+/** A group of `member`, whose `path` goes into an input. Its root is that of its LeanIMT plus its size. */
+export class MemberGroup extends LeanTree {}
 
 /** The tree of `liabilities`. An empty one has no root. */
 export class SumTree extends Tree<Account> {

@@ -5,4 +5,4 @@
  */
 
 export { merkleLeaf, poseidon, toElement } from "./src/poseidon.mjs";
-export { LeanTree, MerkleTree, SumTree } from "./src/trees.mjs";
+export { LeanTree, MemberGroup, MerkleTree, SumTree } from "./src/trees.mjs";

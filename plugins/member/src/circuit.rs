@@ -1,23 +1,27 @@
 //! The circuit: the owner of a secret is in a group, and has one nullifier in a scope.
 //!
 //! ```text
-//!   commitment = H(secret, 0)        a leaf of the LeanIMT with the public root and last index
+//!   commitment = H(secret, 0)        a leaf of the LeanIMT with the public last index
+//!   root       = that tree's root + last index + 1
 //!   nullifier  = H(scope, secret)
 //! ```
 //!
 //! - The secret is witnessed once, and both hashes copy it. A second cell would let a member choose a new
 //!   nullifier for each proof.
-//! - The last index is public because it fixes the height of each leaf. Otherwise a member could join with the
-//!   root of a tree of many commitments, and send a message for each.
+//! - The root contains the last index, because that fixes the height of each leaf. Otherwise a member could join with
+//!   the root of a tree of many commitments, and an outsider could open the node above a removed member's 0.
 //! - The message takes no part in a hash. It is a public input, so the proof holds for no other message.
 
 use std::fmt;
 
-use aureole_gadgets::Poseidon;
+use aureole_gadgets::{Cell, Poseidon};
 use aureole_sdk::lean_imt::{Path, PathConfig};
 use halo2_proofs::{
     circuit::{Layouter, SimpleFloorPlanner, Value},
-    plonk::{Advice, Circuit, Column, ConstraintSystem, Constraints, Error, Instance, Selector},
+    plonk::{
+        Advice, Circuit, Column, ConstraintSystem, Constraints, Error, Expression, Instance,
+        Selector,
+    },
     poly::Rotation,
 };
 
@@ -54,8 +58,9 @@ pub struct MemberCircuit<F> {
 /// The columns and gates of [`MemberCircuit`].
 #[derive(Clone, Debug)]
 pub struct MemberConfig<F: Poseidon> {
-    inputs: Column<Advice>,
+    columns: [Column<Advice>; 4],
     is_public: Selector,
+    adds_size: Selector,
     poseidon: F::Chip,
     path: PathConfig,
     public: Column<Instance>,
@@ -111,9 +116,19 @@ impl<F: Poseidon> Circuit<F> for MemberCircuit<F> {
             Constraints::with_selector(selector, [("the cell is the public input", cell - public)])
         });
 
+        let adds_size = meta.selector();
+        meta.create_gate("root", |meta| {
+            let selector = meta.query_selector(adds_size);
+            let [tree_root, last, root] =
+                [0, 1, 2].map(|at| meta.query_advice(columns[at], Rotation::cur()));
+            let sum = tree_root + last + Expression::Constant(F::ONE);
+            Constraints::with_selector(selector, [("the root contains the size", sum - root)])
+        });
+
         MemberConfig {
-            inputs,
+            columns,
             is_public,
+            adds_size,
             poseidon: F::chip(meta, columns),
             path: PathConfig::new(meta, columns),
             public,
@@ -129,7 +144,7 @@ impl<F: Poseidon> Circuit<F> for MemberCircuit<F> {
         let [secret, zero, scope] = layouter.assign_region(
             || "inputs",
             |mut region| {
-                let column = config.inputs;
+                let [column, ..] = config.columns;
                 config.is_public.enable(&mut region, SCOPE_ROW)?;
                 config.is_public.enable(&mut region, MESSAGE_ROW)?;
                 region.assign_advice(|| "message", column, MESSAGE_ROW, || self.message)?;
@@ -144,9 +159,10 @@ impl<F: Poseidon> Circuit<F> for MemberCircuit<F> {
         let nullifier = F::hash_cells(&config.poseidon, &mut layouter, [&scope, &secret])?;
 
         let path = self.path.assign(&config.path, &mut layouter)?;
-        let root = path.root(&mut layouter, &commitment, |layouter, pair| {
+        let tree_root = path.root(&mut layouter, &commitment, |layouter, pair| {
             F::hash_cells(&config.poseidon, layouter, pair)
         })?;
+        let root = config.group_root(&mut layouter, &tree_root, path.last_index())?;
         for (row, cell) in [&root, path.last_index(), &nullifier]
             .into_iter()
             .enumerate()
@@ -154,6 +170,30 @@ impl<F: Poseidon> Circuit<F> for MemberCircuit<F> {
             layouter.constrain_instance(cell.cell(), config.public, row)?;
         }
         Ok(())
+    }
+}
+
+// === impl MemberConfig ===
+
+impl<F: Poseidon> MemberConfig<F> {
+    fn group_root(
+        &self,
+        layouter: &mut impl Layouter<F>,
+        tree_root: &Cell<F>,
+        last: &Cell<F>,
+    ) -> Result<Cell<F>, Error> {
+        let [first, second, third, _] = self.columns;
+        let values = tree_root.value().zip(last.value());
+        let root = values.map(|(tree_root, last)| *tree_root + *last + F::ONE);
+        layouter.assign_region(
+            || "root",
+            |mut region| {
+                self.adds_size.enable(&mut region, 0)?;
+                tree_root.copy_advice(|| "tree's root", &mut region, first, 0)?;
+                last.copy_advice(|| "last index", &mut region, second, 0)?;
+                region.assign_advice(|| "root", third, 0, || root)
+            },
+        )
     }
 }
 

@@ -45,6 +45,15 @@ pub fn nullifier<F: Poseidon>(scope: F, secret: F) -> F {
     F::poseidon([scope, secret])
 }
 
+/// A group's root: that of its tree, plus the number of its places.
+///
+/// A tree's size fixes the height of each leaf. So under this root no commitment passes for an inner node, and no
+/// inner node for a commitment. A further hash in place of the sum would be an inner node itself.
+#[must_use]
+pub fn group_root<F: CircuitField>(tree_root: F, last_index: u32) -> F {
+    tree_root + F::from(u64::from(last_index) + 1)
+}
+
 /// An element as `0x` and 64 hex digits.
 #[must_use]
 pub fn to_hex<F: CircuitField>(element: F) -> String {
@@ -59,7 +68,7 @@ impl<F: Poseidon> Group<F> {
     pub fn new(commitments: Vec<F>) -> Option<Self> {
         let last_index = u32::try_from(commitments.len().checked_sub(1)?).ok()?;
         let tree = Tree::new(commitments, F::poseidon);
-        let root = tree.root()?;
+        let root = group_root(tree.root()?, last_index);
         Some(Self {
             tree,
             root,

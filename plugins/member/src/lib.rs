@@ -11,6 +11,6 @@ mod plugin;
 
 pub use aureole_gadgets::Poseidon;
 pub use circuit::{MemberCircuit, MemberConfig, Opening};
-pub use group::{Group, MemberPath, commitment, nullifier, to_hex};
+pub use group::{Group, MemberPath, commitment, group_root, nullifier, to_hex};
 pub use limits::{DEPTH_DEFAULT, DEPTH_MAX};
 pub use plugin::{Input, Member, Params};

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     circuit::{MemberCircuit, Opening},
-    group::{MemberPath, commitment, nullifier},
+    group::{MemberPath, commitment, group_root, nullifier},
     limits::{DEPTH_DEFAULT, DEPTH_MAX},
 };
 
@@ -113,8 +113,19 @@ impl<F: Poseidon> Plugin<F> for Member {
         let secret: F = field_element("/secret", &input.secret)?;
         let scope = field_element("/scope", &input.scope)?;
         let message = field_element("/message", &input.message)?;
-        let (root, siblings) = follow(&input.path, params.depth, commitment(secret))?;
+        let root: F = field_element("/path/root", &input.path.root)?;
+        let (tree_root, siblings) = follow(&input.path, params.depth, commitment(secret))?;
         let (index, last) = (input.path.index, input.path.last_index);
+        if root == tree_root {
+            let message = "is the root of a bare tree, as in a group for version 0.1.5 of this plugin: prove with \
+                           that version, or make the group with `aureole member group` or `MemberGroup`";
+            return Err(Problem::new("/path/root", message));
+        }
+        if root != group_root(tree_root, last) {
+            let message = "does not lead from this secret to the root: use the member's own path, from \
+                           a group for the same kind of proof";
+            return Err(Problem::new("/path", message));
+        }
         let opening = Opening {
             secret,
             scope,
@@ -142,6 +153,18 @@ aureole_sdk::export!(Member);
 #[cfg(feature = "evm")]
 aureole_sdk::export!(Over<Member, aureole_sdk::bn254::Fr>);
 
+impl Input {
+    /// Whether the group was made for version 0.1.5 of the plugin, whose root was the tree's own.
+    #[must_use]
+    pub fn has_bare_root<F: Poseidon>(&self) -> bool {
+        let roots = field_element("", &self.secret).and_then(|secret: F| {
+            let (tree_root, _) = follow(&self.path, DEPTH_MAX, commitment(secret))?;
+            Ok([tree_root, field_element("", &self.path.root)?])
+        });
+        roots.is_ok_and(|[tree_root, root]| tree_root == root)
+    }
+}
+
 // An input is private: its debug form shows none of it.
 impl fmt::Debug for Input {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -153,14 +176,13 @@ fn default_depth() -> u32 {
     DEPTH_DEFAULT
 }
 
-/// Follows a path from a commitment to its root, and returns the root and a sibling for each height. The messages
+/// Follows a path from a commitment, and returns the tree's root and a sibling for each height. The messages
 /// do not depend on the member's index.
 fn follow<F: Poseidon>(
     path: &MemberPath,
     depth: u32,
     commitment: F,
 ) -> Result<(F, Vec<F>), Problem> {
-    let root: F = field_element("/path/root", &path.root)?;
     if u64::from(path.last_index) >> depth != 0 {
         let message = format!("must be below 2^{depth}: a larger group needs a larger `depth`");
         return Err(Problem::new("/path/last_index", message));
@@ -189,10 +211,5 @@ fn follow<F: Poseidon>(
     if given.next().is_some() {
         return Err(wrong_count());
     }
-    if node != root {
-        let message = "does not lead from this secret to the root: use the member's own path, from \
-                       a group for the same kind of proof";
-        return Err(Problem::new("/path", message));
-    }
-    Ok((root, siblings))
+    Ok((node, siblings))
 }

@@ -101,9 +101,26 @@ fn a_member_who_joins_with_the_root_of_two_commitments_cannot_use_them() {
         assert!(!attempt.passes());
         attempt.opening.last = 3;
         assert!(!attempt.passes());
-        // A group of four has the same root, so verifiers must compare the last index too.
         attempt.public[1] = F::from(3);
-        assert!(attempt.passes());
+        assert!(!attempt.passes());
+        attempt.public[0] += F::ONE;
+        assert!(attempt.passes(), "the path is that of a group of four");
+    }
+    over::<Fp>();
+    over::<Fr>();
+}
+
+#[test]
+fn an_outsider_cannot_open_the_node_above_a_removed_member() {
+    fn over<F: Poseidon>() {
+        let [a, b, c] = commitments::<F, 3>([11, 22, 33]);
+        let mut attempt = Attempt::new(&[a, F::ZERO, b, c], 0, 0, &[F::poseidon([b, c])]);
+        (attempt.opening.secret, attempt.opening.last) = (a, 1);
+        attempt.public[1] = F::ONE;
+        attempt.public[2] = nullifier(attempt.opening.scope, a);
+        assert!(!attempt.passes());
+        attempt.public[0] -= F::from(2);
+        assert!(attempt.passes(), "the path is that of a group of two");
     }
     over::<Fp>();
     over::<Fr>();

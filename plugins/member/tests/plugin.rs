@@ -35,11 +35,11 @@ fn the_example_satisfies_the_default_circuit() {
 }
 
 #[test]
-fn a_root_for_ethereum_is_that_of_the_javascript_package() {
+fn a_root_for_ethereum_is_that_of_the_javascript_package_plus_the_size() {
     // Printed by `@zk-kit/lean-imt` 2.2.5 with `poseidon-lite` 0.3.0.
     let known = "0x153132281aeae384a3b919ed2fe2d39d39dfb17747a2333f4e452d6845818c4d";
     let group = Group::new((1..=11_u64).map(Fr::from).collect()).unwrap();
-    assert_eq!(to_hex(group.root()), known);
+    assert_eq!(to_hex(group.root() - Fr::from(11)), known);
 }
 
 #[test]
@@ -56,9 +56,12 @@ fn a_prover_chooses_secret_scope_message_and_one_sibling_for_each_height() {
 
 #[test]
 fn a_bad_input_is_refused_with_its_place() {
+    let [a, b, c] = [1, 2, 3].map(|secret| commitment(Fp::from(secret)));
+    let tree_root = Fp::poseidon([Fp::poseidon([a, b]), c]);
     for (pointer, value, place) in [
         ("/secret", json!("9"), "/path"),
         ("/path/index", json!(1), "/path"),
+        ("/path/root", json!(to_hex(tree_root)), "/path/root"),
         ("/path/index", json!(3), "/path/index"),
         ("/path/last_index", json!(8), "/path/last_index"),
         ("/path/siblings", json!(["1"]), "/path/siblings"),

@@ -2,7 +2,9 @@
 
 mod corpus;
 mod inputs;
+mod names;
 mod refusals;
 mod search;
 mod user;
+mod verdicts;
 mod way;

@@ -42,9 +42,21 @@ impl User {
         })
     }
 
+    /// With a node that has only the built-in parameters of the real ceremonies.
+    pub(crate) fn with_real_node() -> anyhow::Result<Self> {
+        Ok(Self {
+            node: Some(Node::start()?),
+            ..Self::alone()?
+        })
+    }
+
+    pub(crate) fn node(&self) -> anyhow::Result<&Node> {
+        self.node.as_ref().context("no node")
+    }
+
     /// The page of its node's metrics.
     pub(crate) fn metrics(&self) -> anyhow::Result<String> {
-        let url = self.node.as_ref().context("no node")?.metrics_url()?;
+        let url = self.node()?.metrics_url()?;
         let page = aureole_tests::http::get(url.trim_end_matches("/metrics"), "/metrics")?;
         Ok(String::from_utf8(page.body)?)
     }

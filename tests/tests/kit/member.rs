@@ -249,6 +249,33 @@ fn the_contract_accepts_a_claim_once_and_only_in_its_group_and_scope() -> anyhow
 }
 
 #[test]
+fn a_group_and_a_ballot_of_the_earlier_version_still_vote_under_its_key() -> anyhow::Result<()> {
+    let author = Author::new(None)?;
+    shell(
+        &author,
+        &format!(
+            "cp -r {}/tests/released/839750ae/vote/. .",
+            checkout()?.display()
+        ),
+    )?;
+    let output = shell(
+        &author,
+        "aureole member vote bob.secret --ballot group/ballot.json --option No --file votes/2.json
+         aureole member tally votes --ballot group/ballot.json
+         aureole member identity bob.secret | grep -f - members.txt",
+    )?;
+    assert!(output.contains("1  Yes\n      1  No"), "{output}");
+    let key = |file: &str| {
+        anyhow::Ok(
+            serde_json::from_slice::<Value>(&fs::read(author.path().join(file))?)?["key_digest"]
+                .take(),
+        )
+    };
+    assert_eq!(key("votes/2.json")?, key("votes/1.json")?);
+    Ok(())
+}
+
+#[test]
 fn the_organiser_is_warned_of_a_commitment_that_lost_a_digit() -> anyhow::Result<()> {
     for flag in ["", "--for evm"] {
         let script = format!(

@@ -10,9 +10,6 @@ use aureole_sdk::guest::v0_5::bindings::exports::aureole::circuit0_5_0::names;
 
 use crate::{circom, convert};
 
-/// A circuit from circom has no parameters: circom has fixed them.
-const NO_PARAMETERS: &str = r#"{"type":"object","additionalProperties":false}"#;
-
 struct Plugin;
 
 aureole_sdk::guest::v0_2::bindings::export!(Plugin with_types_in aureole_sdk::guest::v0_2::bindings);
@@ -32,7 +29,7 @@ impl plugin::Guest for Plugin {
             summary: tables.summary,
             backend: "halo2-kzg".to_owned(),
             field: Field::Bn254Scalar.name().to_owned(),
-            params_schema: NO_PARAMETERS.to_owned(),
+            params_schema: tables.params_schema,
             input_schema: tables.input_schema,
             default_params: Some("{}".to_owned()),
             public_inputs: public_inputs.collect(),

@@ -35,6 +35,8 @@ pub struct Tables {
     pub version: String,
     /// One sentence for lists.
     pub summary: String,
+    /// The JSON Schema of the parameters. It allows none, and says what a recipient must compare.
+    pub params_schema: String,
     /// The JSON Schema of an input.
     pub input_schema: String,
     /// The outputs and public inputs, in circom's order.

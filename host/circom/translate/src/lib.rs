@@ -55,6 +55,8 @@ pub struct Sources<'a> {
     pub version: &'a str,
     /// The names that the author has chosen for public signals.
     pub public_names: &'a BTreeMap<String, String>,
+    /// The public signals that a recipient must compare, each group with commas.
+    pub compared: &'a [String],
     /// Whether proof files get receipts, which name their tasks.
     pub has_receipts: bool,
 }
@@ -85,6 +87,9 @@ pub fn translate(sources: Sources<'_>, progress: &dyn Fn(&str)) -> Result<Transl
     let r1cs = sources.r1cs;
     progress("reading the signals");
     let mut signals = Signals::read(sources.sym, r1cs, sources.public_names).map_err(Error::Sym)?;
+    let compare = signals
+        .comparisons(sources.compared, sources.public_names)
+        .map_err(Error::Sym)?;
     let circom = WitnessModule::read(sources.witness_module, r1cs, &signals.inputs);
     let circom = circom.map_err(Error::Module)?;
     signals.names.templates = circom.template_names();
@@ -103,6 +108,7 @@ pub fn translate(sources: Sources<'_>, progress: &dyn Fn(&str)) -> Result<Transl
             "A circuit from circom with {} constraints, in translation {TRANSLATION}.",
             r1cs.constraint_count
         ),
+        params_schema: schema::of_params(&compare),
         input_schema: schema::of_inputs(&signals.inputs, r1cs, sources.has_receipts),
         public_signals: signals.public,
         inputs: Packed::new(&signals.inputs),

@@ -1,4 +1,4 @@
-//! The JSON Schema of a circuit's input.
+//! The JSON Schemas of a circuit's parameters and of its input.
 //!
 //! Each signal has its declared shape, from which the console makes a form. circom also takes the same values in any
 //! other nesting, which no schema can count. So a second alternative lets those pass, and the adapter judges them.
@@ -6,10 +6,20 @@
 use aureole_circom_check::R1cs;
 use aureole_circom_tables::Input;
 use aureole_ir::ELEMENT_PATTERN;
+use aureole_proof_file::Comparisons;
 use serde_json::{Map, Value, json};
 
 /// A node takes no longer schema.
 const BYTES_MAX: usize = 64 << 10;
+
+/// circom has fixed the parameters, so the schema allows none.
+pub(crate) fn of_params(compare: &Comparisons) -> String {
+    let mut schema = json!({"type": "object", "additionalProperties": false});
+    if !compare.is_empty() {
+        schema["x-aureole"] = json!({"compare": compare});
+    }
+    schema.to_string()
+}
 
 pub(crate) fn of_inputs(inputs: &[Input], r1cs: &R1cs, has_receipts: bool) -> String {
     // `x-direct` tells the search for missing constraints that an input without a cell is in no constraint.

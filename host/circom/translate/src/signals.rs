@@ -9,7 +9,7 @@ use std::io::{self, BufRead, Read as _};
 use aureole_circom_check::R1cs;
 use aureole_circom_tables::{Input, Names, PublicSignal};
 use aureole_ir::Limits;
-use aureole_proof_file::public_name;
+use aureole_proof_file::{Comparisons, public_input_named, public_name, signal_summary};
 
 /// Why a file is refused. Each text continues a sentence that begins with the file's name.
 #[derive(Debug, thiserror::Error)]
@@ -41,9 +41,9 @@ pub enum SymError {
         /// The name of the public input.
         name: String,
     },
-    /// A name was chosen for a signal that has none of its own.
-    #[error("has no public signal `{0}` that --public-name could name")]
-    NotPublic(String),
+    /// An option names a signal that has no name of its own as a public input.
+    #[error("has no public signal `{0}` that {1} could name")]
+    NotPublic(String, &'static str),
 }
 
 /// What the plugin needs of the file.
@@ -120,6 +120,30 @@ impl Signals {
             inputs: inputs.list,
             public: public_signals(public, public_names)?,
         })
+    }
+
+    /// The declaration that each of these groups of public signals must be compared.
+    pub(crate) fn comparisons(
+        &self,
+        groups: &[String],
+        public_names: &BTreeMap<String, String>,
+    ) -> Result<Comparisons, SymError> {
+        let has_input = |name: &str| self.public.iter().any(|it| it.name == name);
+        let name_of = |typed: &str| {
+            let name = public_names.get(typed).cloned();
+            let name = name.unwrap_or_else(|| public_input_named(typed, has_input));
+            has_input(&name)
+                .then_some(name)
+                .ok_or_else(|| SymError::NotPublic(typed.to_owned(), "--compare"))
+        };
+        let mut compare = Comparisons::default();
+        for group in groups {
+            let names = group.split(',').map(str::trim).map(name_of);
+            let names = names.collect::<Result<Vec<_>, _>>()?;
+            compare.required.extend(names.iter().cloned());
+            compare.together.extend((names.len() > 1).then_some(names));
+        }
+        Ok(compare)
     }
 }
 
@@ -198,7 +222,7 @@ fn public_signals(
         .keys()
         .find(|it| signals.iter().all(|(signal, _)| signal != *it))
     {
-        return Err(SymError::NotPublic(unknown.clone()));
+        return Err(SymError::NotPublic(unknown.clone(), "--public-name"));
     }
     let mut all = Vec::from_iter(signals.iter().map(|(signal, size)| {
         PublicSignal {
@@ -206,7 +230,7 @@ fn public_signals(
                 .get(signal)
                 .cloned()
                 .unwrap_or_else(|| public_name(signal)),
-            summary: format!("The signal `{signal}`."),
+            summary: signal_summary(signal),
             size: *size,
         }
     }));

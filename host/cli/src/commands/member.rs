@@ -164,8 +164,14 @@ pub(super) async fn run(context: &Context, verb: Member) -> anyhow::Result<()> {
             chain,
         } => {
             let (input, ballot) = choice.read()?;
+            // Only the earlier version proves for its groups, and their contracts have its key.
+            let plugin = match chain {
+                None if input.has_bare_root::<Fp>() => "member@0.1.5",
+                None => "member",
+                Some(Chain::Evm) if input.has_bare_root::<Fr>() => "member-evm@0.1.5",
+                Some(Chain::Evm) => "member-evm",
+            };
             let input = Inputs::One(serde_json::to_value(input)?);
-            let plugin = chain.map_or("member", |Chain::Evm| "member-evm");
             let component = aureole_node::first_party_component(plugin)
                 .context("this program was built without the feature `evm`")?;
             let to = Destination::file(file);
@@ -257,8 +263,9 @@ fn group<F: Poseidon>(
     let shown = list.display();
     let commitments = list::read::<F>(&files::text(list)?)
         .with_context(|| format!("{shown} is not a list of commitments"))?;
-    let tree = Tree::new(commitments);
-    let ballot = question.map(|question| Ballot::new(question, options, tree.clone()));
+    let (tree, root) = Tree::new(commitments);
+    let ballot =
+        question.map(|question| Ballot::new(question, options, tree.clone(), root.clone()));
     let ballot = ballot.transpose()?;
     // Paths of an older group must not stay beside the new ones.
     fs::create_dir(out)
@@ -272,9 +279,8 @@ fn group<F: Poseidon>(
     members
         .filter(|(_, commitment)| **commitment != removed)
         .try_for_each(|(index, commitment)| {
-            write(commitment, serde_json::to_string(&tree.path(index))?)
+            write(commitment, serde_json::to_string(&tree.path(&root, index))?)
         })?;
-    let root = tree.root();
     let last_index = tree.last_index();
     let mut result = json!({"root": root, "last_index": last_index});
     write("published", format!("{result:#}"))?;

@@ -8,7 +8,7 @@ import unicodedata
 from collections.abc import Iterable, Mapping
 from typing import Any, Generic, NamedTuple, TypedDict, TypeVar
 
-from ._fields import Element, Field, element_of, field_of, is_integer, list_of, natural_of, to_hex
+from ._fields import MODULI, Element, Field, element_of, field_of, is_integer, list_of, natural_of, to_hex
 from ._poseidon import digest
 
 # An index has 32 bits in every circuit.
@@ -165,7 +165,7 @@ class MerkleTree(_Tree[Element, int]):
 
 
 class LeanTree(_Tree[Element, int]):
-    """The LeanIMT of `member` and `lean-imt`: a node without a sibling is its own parent."""
+    """The LeanIMT of `lean-imt`: a node without a sibling is its own parent."""
 
     def __init__(self, leaves: Iterable[Element], *, depth: int, field: Field = "pasta") -> None:
         super().__init__(_bounded(depth, "depth", 1, DEPTH_MAX))
@@ -178,7 +178,7 @@ class LeanTree(_Tree[Element, int]):
         return to_hex(self._top())
 
     def path(self, index: int) -> LeanPath:
-        """The `path` in an input of `member`. It leaves out the heights without a sibling."""
+        """It leaves out the heights without a sibling."""
         index = self._index(index)
         siblings = [to_hex(node) for node in self._siblings(index) if node is not None]
         return {"root": self.root, "last_index": len(self) - 1, "index": index, "siblings": siblings}
@@ -194,6 +194,15 @@ class LeanTree(_Tree[Element, int]):
 
     def _parent(self, left: int, right: int | None, height: int) -> int:
         return left if right is None else digest([left, right], self._field)
+
+
+class MemberGroup(LeanTree):
+    """A group of `member`, whose `path` goes into an input."""
+
+    @property
+    def root(self) -> str:
+        """That of its LeanIMT plus its size."""
+        return to_hex((self._top() + len(self)) % MODULI[self._field])
 
 
 class SumTree(_Tree[Account, _SumNode]):

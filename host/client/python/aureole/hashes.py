@@ -5,7 +5,7 @@ Each result is `0x` and 64 hex digits, as a node writes public inputs.
 
 from ._fields import Element, Field, to_element
 from ._poseidon import merkle_leaf, poseidon
-from ._trees import Account, LeanPath, LeanTree, MerkleTree, Path, SumPath, SumSibling, SumTree
+from ._trees import Account, LeanPath, LeanTree, MemberGroup, MerkleTree, Path, SumPath, SumSibling, SumTree
 
 __all__ = [
     "Account",
@@ -13,6 +13,7 @@ __all__ = [
     "Field",
     "LeanPath",
     "LeanTree",
+    "MemberGroup",
     "MerkleTree",
     "Path",
     "SumPath",

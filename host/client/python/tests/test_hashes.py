@@ -10,7 +10,7 @@ import unittest
 from functools import partial
 from pathlib import Path
 
-from aureole.hashes import LeanTree, MerkleTree, SumTree, merkle_leaf, poseidon, to_element
+from aureole.hashes import LeanTree, MemberGroup, MerkleTree, SumTree, merkle_leaf, poseidon, to_element
 
 PACKAGE = Path(__file__).resolve().parent.parent
 VECTORS = json.loads((PACKAGE.parent / "vectors.json").read_text("utf-8"))
@@ -53,6 +53,10 @@ class Hashes(unittest.TestCase):
         for kind, name in [(MerkleTree, "merkle_trees"), (LeanTree, "lean_trees")]:
             for case in VECTORS[name]:
                 self.has_paths(kind(case["leaves"], depth=case["depth"], field=case["field"]), case)
+        for case in VECTORS["lean_trees"]:
+            paths = [{**path, "root": case["group_root"]} for path in case["paths"]]
+            group = MemberGroup(case["leaves"], depth=case["depth"], field=case["field"])
+            self.has_paths(group, {"paths": paths})
         for case in VECTORS["merkle_plugin"]:
             tree = MerkleTree(map(merkle_leaf, case["leaves"]), depth=case["depth"])
             self.assertEqual(tree.root, case["root"])

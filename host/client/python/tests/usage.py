@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from aureole import AsyncAureole, Aureole, TaskFailed, types
-from aureole.hashes import LeanTree, poseidon
+from aureole.hashes import MemberGroup, poseidon
 
 
 def blocking(node: Aureole) -> bool:
@@ -27,6 +27,6 @@ async def concurrent(node: AsyncAureole) -> list[str]:
     return [seen.state for item in items if item.task async for seen in node.watch(item.task)]
 
 
-def enrol(group: LeanTree, secret: bytes) -> list[str]:
+def enrol(group: MemberGroup, secret: bytes) -> list[str]:
     poseidon([1.5])  # type: ignore[list-item]
     return group.path(group.append(poseidon([secret, 0], field="bn254")))["siblings"]

@@ -1,7 +1,7 @@
 /** The three kinds of Merkle tree that the SDK and the first-party plugins prove paths in. */
 
 import { hex, only } from "./encode.mjs";
-import { elementOf, fieldOf, listOf, naturalOf, toHex } from "./fields.mjs";
+import { MODULI, elementOf, fieldOf, listOf, naturalOf, toHex } from "./fields.mjs";
 import { hash } from "./poseidon.mjs";
 
 /** An index has 32 bits in every circuit. */
@@ -207,6 +207,24 @@ export class LeanTree extends Tree {
   /** @param {number} index */
   paddedPath(index) {
     return { ...this.path(index), siblings: this.#nodes.siblings(index).map((node) => toHex(node ?? 0n)) };
+  }
+}
+
+/** `group_root` in `plugins/member/src/group.rs` defines the root. */
+export class MemberGroup extends LeanTree {
+  #modulus;
+
+  /**
+   * @param {unknown} commitments
+   * @param {{ depth: number, field?: string }} options
+   */
+  constructor(commitments, options) {
+    super(commitments, options);
+    this.#modulus = MODULI[fieldOf(options.field)];
+  }
+
+  get root() {
+    return toHex((BigInt(super.root) + BigInt(this.size)) % this.#modulus);
   }
 }
 

@@ -7,7 +7,7 @@ import { test } from "node:test";
 
 import * as hashes from "aureole/hashes";
 
-const { LeanTree, MerkleTree, SumTree, merkleLeaf, poseidon, toElement } = hashes;
+const { LeanTree, MemberGroup, MerkleTree, SumTree, merkleLeaf, poseidon, toElement } = hashes;
 const vectors = JSON.parse(readFileSync(`${process.env.CHECKOUT}/host/client/vectors.json`, "utf8"));
 const MODULI = {
   pasta: 0x40000000000000000000000000000000224698fc094cf91b992d30ed00000001n,
@@ -31,7 +31,10 @@ test("the roots and paths are those of the vectors", () => {
     for (const path of paths) assert.deepEqual(tree.path(path.index), path);
   };
   for (const { leaves, paths, ...options } of vectors.merkle_trees) compare(new MerkleTree(leaves, options), paths);
-  for (const { leaves, paths, ...options } of vectors.lean_trees) compare(new LeanTree(leaves, options), paths);
+  for (const { leaves, paths, group_root: root, ...options } of vectors.lean_trees) {
+    compare(new LeanTree(leaves, options), paths);
+    compare(new MemberGroup(leaves, options), paths.map((path) => ({ ...path, root })));
+  }
   for (const { leaves, depth, root } of vectors.merkle_plugin) {
     assert.equal(new MerkleTree(leaves.map(merkleLeaf), { depth }).root, root);
   }

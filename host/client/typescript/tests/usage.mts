@@ -1,7 +1,7 @@
 /** What a program sees of the types. tsc checks this file, and reports each expected error that does not occur. */
 
 import { Aureole, AureoleError, type Explanation, type Task, TaskUnfinished } from "../aureole.mjs";
-import { LeanTree, poseidon } from "../hashes.mjs";
+import { MemberGroup, poseidon } from "../hashes.mjs";
 
 interface Input {
   readonly leaves: readonly Uint8Array[];
@@ -31,9 +31,9 @@ export function taskOf(error: unknown): string | undefined {
 }
 
 export function enrol(node: Aureole, secret: bigint): Promise<Task> {
-  const group = new LeanTree([], { depth: 20, field: "bn254" });
+  const group = new MemberGroup([], { depth: 20, field: "bn254" });
   const index: number = group.append(poseidon([secret, 0], { field: "bn254" }));
   // @ts-expect-error A tree needs its circuit's depth.
-  new LeanTree([], {});
+  new MemberGroup([], {});
   return node.prove("member-evm", { secret, scope: 1, message: 1, path: group.path(index) });
 }

@@ -95,6 +95,7 @@ impl Question for VerifyFile {
         let compared = Compared {
             exactly: self.expected_inputs.keys().map(String::as_str).collect(),
             lists: self.lists.iter().map(String::as_str).collect(),
+            ..Compared::default()
         };
         if let Some(why) = statement.compare.unmet(&compared).filter(|_| answer.valid) {
             answer.valid = false;

@@ -78,3 +78,14 @@ export const claim = (values, paramsSchema, params) => {
     return typeof param === "number" || typeof param === "boolean" ? String(param) : whole;
   });
 };
+
+/**
+ * A public input's name as its author wrote it. Only the summary has circom's spelling.
+ * @type {(name: string, plugin: { public_inputs?: { name: string, summary: string }[] } | undefined) => string}
+ */
+export const spelling = (name, plugin) => {
+  const signal = /^The signal `([\w$]+)`\.$/.exec(plugin?.public_inputs?.find((each) => each.name === name)?.summary ?? "")?.[1];
+  const letters = (/** @type {string} */ text) => text.replace(/[_$]/g, "").toLowerCase();
+  // A signal that its author has renamed goes by the new name.
+  return signal && letters(signal) === letters(name) ? signal : name;
+};

@@ -91,7 +91,12 @@ const identityForms = (isListClosed, left) => {
  * @type {(input: { secret: string, path: object, scope: string, message: string }, choice: string, options: CallOptions) => Promise<unknown>}
  */
 const vote = async (input, choice, options) => {
-  const file = await withPlugin("member", options, (member) => member.prove(input, options));
+  const proveWith = (/** @type {string} */ name) => withPlugin(name, options, (member) => member.prove(input, options));
+  // Only the plugin can tell that the group was made for its earlier version.
+  const file = await proveWith("member").catch((error) => {
+    if (error?.path === "/path/root") return proveWith("member@0.1.5");
+    throw error;
+  });
   // The organiser collects all votes in one folder, so their names must differ.
   const name = `vote-${randomHex(8)}.json`;
   // The mark has neither the choice nor anything about the member.

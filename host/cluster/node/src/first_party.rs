@@ -76,6 +76,18 @@ const ON_DEMAND: &[(&str, &[u8])] = match aureole_worker_engine::USES_CEREMONY {
     false => &[LIABILITIES, MEMBER],
 };
 
+/// The versions that existing groups need. Programs and pages prove with them, and no node registers them.
+const EARLIER: &[(&str, &[u8])] = &[
+    (
+        "member@0.1.5",
+        include_bytes!("../../../../plugins/earlier/member-0.1.5.wasm"),
+    ),
+    (
+        "member-evm@0.1.5",
+        include_bytes!("../../../../plugins/earlier/member-evm-0.1.5.wasm"),
+    ),
+];
+
 /// The marker file, in the data folder.
 const MARKER: &str = "first-party-plugins";
 
@@ -170,7 +182,8 @@ pub fn first_party_component(name: &str) -> Option<&'static [u8]> {
 
 /// The name and the component of each first-party plugin of this build.
 pub(crate) fn all() -> Vec<Component> {
-    [&COMPONENTS, ON_DEMAND].concat()
+    let earlier = &EARLIER[..1 + usize::from(aureole_worker_engine::USES_CEREMONY)];
+    [&COMPONENTS, ON_DEMAND, earlier].concat()
 }
 
 /// Uploads a component, waits for its inspection, and shares it with all tenants.

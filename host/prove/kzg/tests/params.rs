@@ -22,6 +22,7 @@ use halo2_axiom::{
         kzg::commitment::ParamsKZG,
     },
 };
+use sha2::{Digest as _, Sha256};
 use tempfile::TempDir;
 
 /// The published file for power 8.
@@ -206,6 +207,26 @@ fn parameters_of_a_known_secret_are_refused_in_halo2s_form() {
         "powersOfTau28_hez_final_08.ptau",
     ];
     assert_refused(&bytes, 5, "ceremony.unknown", &names);
+}
+
+#[test]
+fn a_ceremony_without_contributions_is_refused_although_it_is_trusted() {
+    // The file ends with the generator of the second group, and its multiple by the secret.
+    let mut bytes = in_halo2_form(&ceremony(5));
+    let end = bytes.len();
+    bytes.copy_within(end - 256..end - 128, end - 128);
+    let folder = TempDir::new().unwrap();
+    let path = folder.path().join("file");
+    fs::write(&path, &bytes).unwrap();
+    let fingerprint = hex::encode(Sha256::digest(&bytes[end - 128..]))
+        .parse()
+        .unwrap();
+    let kept = ParamsDir::open(folder.path().join("kept")).unwrap();
+    let refusal = kept
+        .import_of(Some(fingerprint), &path, None)
+        .unwrap_err()
+        .to_string();
+    assert!(refusal.contains("no contribution"), "{refusal}");
 }
 
 #[test]

@@ -88,7 +88,7 @@ function answer({ outcome, reason, trust, first_party, published }) {
 function values({ outcome, inputs }) {
   const each = inputs.flatMap((input, index) => [
     inputs.length > 1 && element("h3", `Input ${index + 1} of ${inputs.length}`),
-    table(input.map(({ name, values }) => [name, values.join(", ")])),
+    table(input.map(({ name, signal, values }) => [signal ?? name, values.join(", ")])),
   ]);
   return element("section", element("h2", outcome === "verified" ? "Proved values" : "Values in the file, not verified"), ...each);
 }

@@ -39,6 +39,8 @@ export interface About {
 /** One named public input. */
 export interface PublicValue {
   name: string;
+  /** circom's spelling of that name, if your key file or your expectation has one. */
+  signal?: string;
   /** Its elements as people write them. */
   values: string[];
   /** Its elements as `0x` and 64 hex digits. */

@@ -1,5 +1,7 @@
 //! Which public inputs a recipient must compare. Every verifier asks this module whether a valid proof may pass.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::text::quoted;
@@ -23,6 +25,8 @@ pub struct Compared<'a> {
     pub exactly: Vec<&'a str>,
     /// The name of each list of values: one public input, or several with commas between them.
     pub lists: Vec<&'a str>,
+    /// The spellings that the recipient knows, by name.
+    pub signals: BTreeMap<String, String>,
 }
 
 impl Comparisons {
@@ -65,6 +69,13 @@ impl Comparisons {
     #[must_use]
     pub fn unmet(&self, compared: &Compared<'_>) -> Option<String> {
         let is_in = |list: &str, name: &str| list.split(',').any(|part| part.trim() == name);
+        let spelled = |names: &[String]| {
+            Vec::from_iter(
+                names
+                    .iter()
+                    .map(|name| compared.signals.get(name).unwrap_or(name).clone()),
+            )
+        };
         let is_exact = |name: &String| compared.exactly.contains(&name.as_str());
         let is_compared =
             |name: &String| is_exact(name) || compared.lists.iter().any(|list| is_in(list, name));
@@ -77,7 +88,7 @@ impl Comparisons {
         if !missing.is_empty() {
             return Some(format!(
                 "its sender can make up any {}: compare that with what was published",
-                listed(&missing)
+                listed(&spelled(&missing))
             ));
         }
         // Two lists would pair one tree's root with another's size.
@@ -91,8 +102,8 @@ impl Comparisons {
             .find(|group| group.iter().any(is_compared) && !is_whole(group))?;
         Some(format!(
             "{} mean something only together: expect one value of each, or give one list for `{}`",
-            listed(split),
-            quoted(&split.join(","))
+            listed(&spelled(split)),
+            quoted(&spelled(split).join(","))
         ))
     }
 }
@@ -127,6 +138,7 @@ mod tests {
             let compared = Compared {
                 exactly: exactly.split_whitespace().collect(),
                 lists: lists.split_whitespace().collect(),
+                ..Compared::default()
             };
             let unmet = Comparisons::of_first_party(plugin, |_| true).unmet(&compared);
             assert_eq!(unmet.is_none(), passes, "{plugin} {compared:?}: {unmet:?}");

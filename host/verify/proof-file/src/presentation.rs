@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::Comparisons;
 use crate::limits::CLAIM_BYTES_MAX;
+use crate::signals::signal_of;
+use crate::{Comparisons, public_name};
 
 /// The keyword of a parameters schema that holds the presentation.
 const KEYWORD: &str = "x-aureole";
@@ -24,6 +25,9 @@ pub struct Presentation {
     /// The public inputs that a recipient must compare.
     #[serde(default, skip_serializing_if = "Comparisons::is_empty")]
     pub compare: Comparisons,
+    /// circom's spelling of public inputs, by name. A proof file has none, because its sender would choose it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub signals: BTreeMap<String, String>,
 }
 
 /// How people write a public input.
@@ -62,6 +66,7 @@ impl Presentation {
                 .filter(|claim| claim.len() <= CLAIM_BYTES_MAX)
                 .map(str::to_owned),
             public_inputs: readings.collect(),
+            signals: BTreeMap::new(),
             compare: match &given["compare"] {
                 Value::Null => Comparisons::default(),
                 declared => {
@@ -69,6 +74,18 @@ impl Presentation {
                 }
             },
         }
+    }
+
+    /// Adds circom's spellings, given the name and the summary of each public input of the plugin.
+    #[must_use]
+    pub fn with_signals<'a>(mut self, inputs: impl Iterator<Item = (&'a str, &'a str)>) -> Self {
+        let spelled = inputs.filter_map(|(name, summary)| {
+            // A signal that its author has renamed goes by the new name.
+            let signal = signal_of(summary).filter(|it| *it != name && public_name(it) == name)?;
+            Some((name.to_owned(), signal.to_owned()))
+        });
+        self.signals = spelled.collect();
+        self
     }
 
     /// Whether it says nothing.

@@ -13,6 +13,19 @@ pub fn public_input_named(typed: &str, has_input: impl Fn(&str) -> bool) -> Stri
     }
 }
 
+/// The summary of a public input that is one signal. Stored plugins have the spelling only there.
+#[must_use]
+pub fn signal_summary(signal: &str) -> String {
+    format!("The signal `{signal}`.")
+}
+
+/// The reverse of [`signal_summary`]. The console's `reading.js` has it too.
+pub(crate) fn signal_of(summary: &str) -> Option<&str> {
+    let signal = summary.strip_prefix("The signal `")?.strip_suffix("`.")?;
+    let is_letter = |it: char| it.is_ascii_alphanumeric() || it == '_' || it == '$';
+    signal.chars().all(is_letter).then_some(signal)
+}
+
 /// `merkleRoot` becomes `merkle_root`. The names are a part of the circuit's digest, so this must never change.
 #[must_use]
 pub fn public_name(signal: &str) -> String {

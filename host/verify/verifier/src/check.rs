@@ -158,7 +158,19 @@ impl Case<'_> {
                 .map(|key| &key.presentation)
                 .filter(|it| !it.is_empty()))
             .or(options.own_presentation.as_ref().filter(|_| is_own));
-        let presentation = bound.unwrap_or(&file.presentation);
+        let has_input = |name: &str| {
+            circuit
+                .circuit()
+                .public_inputs
+                .iter()
+                .any(|it| it.name == name)
+        };
+        let mut signals = recipient.spellings(has_input);
+        signals.extend(bound.iter().flat_map(|it| it.signals.clone()));
+        let presentation = &Presentation {
+            signals: signals.clone(),
+            ..bound.unwrap_or(&file.presentation).clone()
+        };
         let plugin = known.map(|(plugin, _)| plugin.name.as_str());
         let mut inputs = public_inputs.shown(circuit.circuit(), presentation);
         let opened = match plugin.and_then(Application::of_plugin) {
@@ -173,13 +185,6 @@ impl Case<'_> {
         };
 
         let changed = opened.err().map(|it| Reason::new(ReasonCode::Proof, it));
-        let has_input = |name: &str| {
-            circuit
-                .circuit()
-                .public_inputs
-                .iter()
-                .any(|it| it.name == name)
-        };
         let (expect, one_of) = recipient.in_names_of(has_input);
         let compared = match fault.or(changed).or_else(|| revocation(file)) {
             Some(reason) => Err(reason),
@@ -212,7 +217,11 @@ impl Case<'_> {
         let unmet = unmet.or(open.map(|why| Reason::new(ReasonCode::Expectation, why)));
         // The comparisons above resist a false reading, and a reader's eye does not.
         if bound.is_none() {
-            inputs = public_inputs.shown(circuit.circuit(), &Presentation::default());
+            let plain = Presentation {
+                signals,
+                ..Presentation::default()
+            };
+            inputs = public_inputs.shown(circuit.circuit(), &plain);
         }
         let about = |plugin: &str, params: Option<&Value>, how: &Presentation| {
             let claims = inputs.iter().filter(|_| holds).filter_map(|input| {
@@ -281,7 +290,10 @@ fn compared_names<'a>(
     one_of: &'a [OneOf],
     options: &'a Options,
 ) -> Compared<'a> {
-    let mut compared = Compared::default();
+    let mut compared = Compared {
+        signals: proof.presentation.signals.clone(),
+        ..Compared::default()
+    };
     compared
         .exactly
         .extend(options.published.iter().flat_map(Published::names));

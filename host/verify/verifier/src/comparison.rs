@@ -93,8 +93,12 @@ impl Comparison<'_> {
                 }
                 _ => String::new(),
             };
+            let spelled = names
+                .iter()
+                .map(|name| find(input, name).map_or(*name, PublicValue::spelling));
             ComparisonFailure::Differs(format!(
-                "`{name}` is {}, which is not in your list of values{elements}",
+                "`{}` is {}, which is not in your list of values{elements}",
+                Vec::from_iter(spelled).join(","),
                 Vec::from_iter(names.iter().filter_map(|name| shown(input, name))).join(", ")
             ))
         })
@@ -109,13 +113,13 @@ impl Comparison<'_> {
         source: &str,
     ) -> Result<(), ComparisonFailure> {
         let Some(found) = find(input, name) else {
-            let names = Vec::from_iter(input.iter().map(|it| it.name.as_str())).join(", ");
+            let names = Vec::from_iter(input.iter().map(PublicValue::spelling)).join(", ");
             let name = quoted(name);
             return Err(ComparisonFailure::Differs(format!(
                 "{source} `{name}`, and the proof's public inputs are: {names}"
             )));
         };
-        let (is, wanted) = (found.values.join(", "), quoted(value));
+        let (name, is, wanted) = (found.spelling(), found.values.join(", "), quoted(value));
         match self.has_value(input, found, value) {
             Ok(true) => Ok(()),
             Ok(false) => Err(ComparisonFailure::Differs(format!(

@@ -78,6 +78,7 @@ pub fn public_values(named: &[(&str, Vec<FieldElement>)], how: &Presentation) ->
     let decimals = decimals.and_then(|(_, own)| own.first());
     let each = named.iter().map(|(name, own)| PublicValue {
         name: (*name).to_owned(),
+        signal: how.signals.get(*name).cloned(),
         values: reading::show_all(own, how.public_inputs.get(*name).copied(), decimals),
         hex: own.iter().map(|it| it.to_hex()).collect(),
     });

@@ -162,6 +162,7 @@ mod tests {
     fn a_claim_takes_a_public_input_before_a_parameter_and_keeps_other_braces() {
         let input = [PublicValue {
             name: "lo".to_owned(),
+            signal: None,
             values: vec!["18".to_owned()],
             hex: Vec::new(),
         }];

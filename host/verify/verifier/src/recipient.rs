@@ -1,6 +1,6 @@
 //! What the recipient of a proof trusts and expects.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
 use aureole_proof_file::{KeyFile, Presentation, public_input_named};
@@ -102,6 +102,19 @@ impl Recipient {
             *name = Vec::from_iter(names).join(",");
         }
         (expect, one_of)
+    }
+
+    /// Returns the spellings that the recipient has typed, by the names that the circuit has for them.
+    pub(crate) fn spellings(&self, has_input: impl Fn(&str) -> bool) -> BTreeMap<String, String> {
+        let lists = self.one_of.iter().flat_map(|it| it.name.split(','));
+        let typed = self.expect.iter().map(|it| it.name.as_str()).chain(lists);
+        let pairs = typed.map(|it| {
+            (
+                public_input_named(it.trim(), &has_input),
+                it.trim().to_owned(),
+            )
+        });
+        pairs.filter(|(name, typed)| name != typed).collect()
     }
 
     /// Refuses malformed keys and lists, whatever the proof is. A caller's empty list must not switch a check off.

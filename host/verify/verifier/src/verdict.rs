@@ -128,6 +128,9 @@ pub struct About {
 pub struct PublicValue {
     /// Its name in the circuit.
     pub name: String,
+    /// circom's spelling of that name, if the recipient's key or expectation has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub signal: Option<String>,
     /// Its elements as people write them, or one text in quotes. No reading hides a part of a value, and none is the
     /// sender's choice.
     pub values: Vec<String>,
@@ -173,6 +176,14 @@ impl Verdict {
             (Trust::Own, _) => "the key is one that you have used for your own proofs".to_owned(),
             _ => UNKNOWN_KEY.to_owned(),
         }
+    }
+}
+
+impl PublicValue {
+    /// The name as the circuit's author wrote it.
+    #[must_use]
+    pub fn spelling(&self) -> &str {
+        self.signal.as_deref().unwrap_or(&self.name)
     }
 }
 

@@ -63,6 +63,7 @@ fn refusal(mut sym: &[u8], witness_module: &[u8]) -> Option<String> {
         name: "small",
         version: "0.1.0",
         public_names: &BTreeMap::new(),
+        compared: &[],
         has_receipts: false,
     };
     match translate(sources, &|_| {}) {

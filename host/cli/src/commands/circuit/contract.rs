@@ -18,7 +18,7 @@ use crate::context::Context;
 use crate::files;
 use crate::host::{check_contract, failure, refused};
 use crate::workbench::Purpose;
-use crate::{print, progress};
+use crate::{print, progress, statement};
 
 /// A contract with the facts of its circuit.
 struct CircuitContract {
@@ -28,6 +28,8 @@ struct CircuitContract {
     statements: u32,
     /// Whose key it has, in words.
     origin: String,
+    /// circom's spelling of the public inputs, by name.
+    signals: Signals,
     /// The circuit, if its key was made on this machine.
     recorded: Option<Recorded>,
 }
@@ -84,6 +86,7 @@ async fn project<'a>(
     Ok(foundry::Project {
         contract: &made.contract,
         inputs: &made.inputs,
+        signals: &made.signals,
         statements: made.statements,
         nullifier: options.nullifier.as_deref(),
         free: &options.free,
@@ -99,11 +102,19 @@ fn name(contract: &rest::Contract) -> &'static str {
     }
 }
 
-fn listed(inputs: &[PublicInput]) -> String {
-    let each = inputs.iter().map(|input| match input.rows {
-        1 => input.name.clone(),
-        rows => format!("{}[{rows}]", input.name),
-    });
+type Signals = std::collections::BTreeMap<String, String>;
+
+fn spelled<'a>(name: &'a str, signals: &'a Signals) -> &'a str {
+    signals.get(name).map_or(name, String::as_str)
+}
+
+fn listed(inputs: &[PublicInput], signals: &Signals) -> String {
+    let each = inputs
+        .iter()
+        .map(|input| match (spelled(&input.name, signals), input.rows) {
+            (name, 1) => name.to_owned(),
+            (name, rows) => format!("{name}[{rows}]"),
+        });
     Vec::from_iter(each).join(", ")
 }
 
@@ -141,7 +152,10 @@ fn report(
         print::line(format_args!("contract  {file}"));
         print::line(format_args!("key       {}", contract.key_digest));
         print::line(format_args!("          {}", made.origin));
-        print::line(format_args!("inputs    {}", listed(&made.inputs)));
+        print::line(format_args!(
+            "inputs    {}",
+            listed(&made.inputs, &made.signals)
+        ));
         print::line(format_args!(
             "code      about {} bytes, of at most {}",
             cost.code_bytes, cost.code_bytes_max
@@ -163,10 +177,13 @@ fn report(
                 if names.is_empty() {
                     "nothing".to_owned()
                 } else {
-                    names.join(", ")
+                    Vec::from_iter(names.iter().map(|it| spelled(it, &made.signals))).join(", ")
                 }
             };
-            print::line(format_args!("once      {}", checks.nullifier));
+            print::line(format_args!(
+                "once      {}",
+                spelled(&checks.nullifier, &made.signals)
+            ));
             print::line(format_args!("fixed     {}", list(&checks.fixed)));
             print::line(format_args!("unchecked {}", list(&checks.unchecked)));
         }
@@ -192,8 +209,10 @@ async fn of_node(context: &Context, options: &Contract) -> anyhow::Result<Circui
         spinner.finish_and_clear();
     }
     let circuit = together(context, circuit, options.together).await?;
+    let signals = statement::presentation(&client, &circuit).await?.signals;
     let inputs = circuit.public_inputs.into_iter();
     Ok(CircuitContract {
+        signals,
         contract: client.contract(&circuit.id).await?,
         inputs: inputs
             .map(|input| PublicInput::new(input.name, input.column, input.rows))
@@ -243,6 +262,7 @@ async fn local(context: &Context, options: &Contract) -> anyhow::Result<CircuitC
     Ok(CircuitContract {
         contract,
         inputs: recorded.recording.circuit.circuit().public_inputs.clone(),
+        signals: statement::presentation_of(&recorded).signals,
         statements: inputs.unwrap_or(1),
         origin: format!(
             "made on this machine from the {} {}. A node's key can differ: for that, name the plugin and add --on-node",

@@ -42,7 +42,12 @@ pub(super) struct Ballot {
 }
 
 impl Ballot {
-    pub(super) fn new(question: &str, options: &[String], tree: Tree) -> anyhow::Result<Self> {
+    pub(super) fn new(
+        question: &str,
+        options: &[String],
+        tree: Tree,
+        root: String,
+    ) -> anyhow::Result<Self> {
         check_size(&tree)?;
         let mut nonce = [0_u8; 16];
         getrandom::fill(&mut nonce).context("the system returned no random bytes")?;
@@ -52,7 +57,7 @@ impl Ballot {
             question: tidy(question),
             options: options.iter().map(|it| tidy(it)).collect(),
             nonce: hex::encode(nonce),
-            root: tree.root(),
+            root,
             last_index: tree.last_index(),
             tree,
         };
@@ -79,10 +84,11 @@ impl Ballot {
         check_size(&ballot.tree)?;
         let commitments = ballot.tree.commitments().iter();
         let commitments = commitments.map(|text| field_element::<Fp>("a commitment", text));
-        let tree = Tree::new(commitments.collect::<Result<_, _>>()?);
+        let (tree, root) = Tree::new(commitments.collect::<Result<_, _>>()?);
+        // A ballot of Aureole 0.2.0 has the tree's own root.
         ensure!(
             tree == ballot.tree
-                && tree.root() == ballot.root
+                && [root, tree.top()].contains(&ballot.root)
                 && tree.last_index() == ballot.last_index,
             "its tree does not match its list of members"
         );
@@ -160,7 +166,7 @@ impl Ballot {
         let index = index.context(
             "the ballot does not list this secret: ask the organiser whether your commitment arrived",
         )?;
-        Ok(self.tree.path(index))
+        Ok(self.tree.path(&self.root, index))
     }
 }
 

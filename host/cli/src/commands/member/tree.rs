@@ -1,6 +1,6 @@
 //! A group's LeanIMT, hashed on all cores, with each node as the files have it.
 
-use aureole_member::{MemberPath, Poseidon, to_hex};
+use aureole_member::{MemberPath, Poseidon, group_root, to_hex};
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
@@ -9,21 +9,26 @@ use serde::{Deserialize, Serialize};
 pub(super) struct Tree(Vec<Vec<String>>);
 
 impl Tree {
-    pub(super) fn new<F: Poseidon>(commitments: Vec<F>) -> Self {
+    /// Returns the tree and the group's root.
+    pub(super) fn new<F: Poseidon>(commitments: Vec<F>) -> (Self, String) {
         // A node without a sibling moves up unchanged.
         let parent = |pair: &[F]| <[F; 2]>::try_from(pair).map_or(pair[0], F::poseidon);
         let heights = std::iter::successors(Some(commitments), |nodes| {
             (nodes.len() > 1).then(|| nodes.par_chunks(2).map(parent).collect())
         });
         let written = |nodes: Vec<F>| nodes.into_par_iter().map(to_hex).collect();
-        Self(heights.map(written).collect())
+        let mut top = F::ZERO;
+        let heights = heights.inspect(|nodes| top = nodes.first().copied().unwrap_or(top));
+        let tree = Self(heights.map(written).collect());
+        let root = to_hex(group_root(top, tree.last_index()));
+        (tree, root)
     }
 
     pub(super) fn commitments(&self) -> &[String] {
         self.0.first().map_or(&[], Vec::as_slice)
     }
 
-    pub(super) fn root(&self) -> String {
+    pub(super) fn top(&self) -> String {
         self.0.last().map(|top| top.concat()).unwrap_or_default()
     }
 
@@ -32,11 +37,11 @@ impl Tree {
         self.commitments().len().saturating_sub(1) as u32
     }
 
-    pub(super) fn path(&self, index: usize) -> MemberPath {
+    pub(super) fn path(&self, root: &str, index: usize) -> MemberPath {
         let heights = self.0.iter().enumerate();
         let siblings = heights.filter_map(|(height, nodes)| nodes.get((index >> height) ^ 1));
         MemberPath {
-            root: self.root(),
+            root: root.to_owned(),
             last_index: self.last_index(),
             index: index as u32,
             siblings: siblings.cloned().collect(),
@@ -58,9 +63,13 @@ mod tests {
     fn compare<F: Poseidon>() {
         for members in [1, 2, 3, 5, 8, 13, 100] {
             let commitments = Vec::from_iter((0..members).map(F::from));
-            let tree = Tree::new(commitments.clone());
+            let (tree, root) = Tree::new(commitments.clone());
             for (index, path) in Group::new(commitments).unwrap().paths().enumerate() {
-                assert_eq!(json!(tree.path(index)), json!(path), "{members} members");
+                assert_eq!(
+                    json!(tree.path(&root, index)),
+                    json!(path),
+                    "{members} members"
+                );
             }
         }
     }

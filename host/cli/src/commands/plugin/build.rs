@@ -65,6 +65,9 @@ struct Circom {
     /// Give a public signal another name, if two would get the same; may be repeated. It changes the key
     #[arg(long = "public-name", value_name = "SIGNAL=NAME")]
     public_names: Vec<String>,
+    /// A public signal that every verifier must compare, such as a root; may be repeated. Commas join signals that count only together
+    #[arg(long = "compare", value_name = "SIGNAL")]
+    compared: Vec<String>,
     /// Put a receipt into each proof file from a node. It names the task and the time, so the proofs are not anonymous
     #[arg(long)]
     receipts: bool,

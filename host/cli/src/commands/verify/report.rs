@@ -50,7 +50,7 @@ pub(super) fn facts(verdict: &Verdict) {
         };
         for public in input {
             let values = public.values.join(", ");
-            fact(&label, format_args!("{} = {values}", public.name));
+            fact(&label, format_args!("{} = {values}", public.spelling()));
         }
     }
     for met in &verdict.expected {

@@ -76,7 +76,7 @@ async fn of_plugin(context: &Context, options: &Export) -> anyhow::Result<KeyFil
     spinner.finish_and_clear();
     let stored = stored?.context("the circuit has no key for a file")?;
     Ok(KeyFile {
-        presentation: Presentation::of_schema(&recorded.description().params_schema),
+        presentation: crate::statement::presentation_of(&recorded),
         ..aureole_verify::key_file(&recording.circuit, &stored)?
     })
 }

@@ -3,6 +3,7 @@
 import { get, getPlugin, optional, post, replace, withQuery } from "../api.js";
 import { h, prose, put } from "../dom.js";
 import { bytes, number, quantile, span, when, words } from "../format.js";
+import { spelling } from "../reading.js";
 import { badge, button, copyable, dialog, doing, facts, field, filled, folded, heading, link, lints, problemBox, revocation, save, section, submit, table, tile } from "../ui.js";
 import { STAGES, newest } from "./overview.js";
 import { trial } from "./trial.js";
@@ -134,7 +135,7 @@ const ready = (circuit, plugin, places, context) => [
   context.may("admin", "author", "submitter") && (plugin?.state ?? "ready") === "ready" && section("Make a proof", trial(circuit, plugin, context)),
   section("Shape", shapeTiles(circuit), circuit.lints?.length > 0 && lints(circuit.lints),
     table("Public inputs", [
-      ["Public input", (each) => h("code", {}, each.name)],
+      ["Public input", (each) => h("code", {}, spelling(each.name, plugin))],
       ["Meaning", (each) => prose(plugin?.public_inputs?.find((named) => named.name === each.name)?.summary), "wide"],
       ["Column", (each) => `i${each.column}`],
       ["Elements", (each) => number(each.rows), "right"],

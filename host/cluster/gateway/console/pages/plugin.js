@@ -4,6 +4,7 @@ import { call, get, getPlugin, optional, Problem, remove, withQuery } from "../a
 import { saveChanges } from "../changes.js";
 import { h, prose, put } from "../dom.js";
 import { bytes, short, when } from "../format.js";
+import { spelling } from "../reading.js";
 import { schemaForm } from "../schema-form.js";
 import { answering, ask, badge, button, choice, copyable, dialog, doing, facts, field, folded, heading, link, lints, problemBox, revocation, section, submit, table, unseen } from "../ui.js";
 import { pluginName } from "./plugins.js";
@@ -135,7 +136,7 @@ export const show = async (context) => {
       : [h("p", {}, "Choose the parameters of a circuit first."), register(plugin, context)]));
     put(another, standard && section("Create another circuit", register(plugin, context)));
     put(description,
-      table("Public inputs", [["Public input", (each) => h("code", {}, each.name)], ["Meaning", (each) => prose(each.summary), "wide"]], plugin.public_inputs ?? [], "No public inputs."),
+      table("Public inputs", [["Public input", (each) => h("code", {}, spelling(each.name, plugin))], ["Meaning", (each) => prose(each.summary), "wide"]], plugin.public_inputs ?? [], "No public inputs."),
       plugin.input_schema && folded("Schema of the input", plugin.input_schema),
       plugin.params_schema && folded("Schema of the parameters", plugin.params_schema));
   });

@@ -3,7 +3,7 @@
 import { blob, events, get, optional, post, remove, text } from "../api.js";
 import { h, prose, put } from "../dom.js";
 import { bytes, counted, number, short, span, when, words } from "../format.js";
-import { claim, readable } from "../reading.js";
+import { claim, readable, spelling } from "../reading.js";
 import { ask, badge, button, copyable, doing, facts, folded, heading, link, problemBox, revocation, save, say, section, table, unseen } from "../ui.js";
 import { onChain } from "./circuit.js";
 import { failures } from "./failures.js";
@@ -96,7 +96,7 @@ const statement = (task, { circuit, plugin }) => {
   return [said.map((each) => h("p", { class: "claim" }, each)),
     said.length > 0 && h("p", { class: "quiet" }, "In the words of the plugin ", link(task.plugin, `plugins/${plugin.digest}`), "."),
     table("Public inputs", [
-      ["Public input", ([name]) => h("code", {}, name)],
+      ["Public input", ([name]) => h("code", {}, spelling(name, plugin))],
       ["Value", ([, values]) => [values.slice(0, VALUES_MAX).map((each) => h("div", {}, h("code", { class: "formula" }, each))),
         values.length > VALUES_MAX && `and ${number(values.length - VALUES_MAX)} more`], "wide"],
       ["Meaning", ([name]) => prose(plugin?.public_inputs?.find((each) => each.name === name)?.summary), "wide"],

@@ -4,6 +4,7 @@
 import { call, create, get, NODE, Problem } from "../api.js";
 import { fresh, h, put } from "../dom.js";
 import { inputDraft } from "../draft.js";
+import { spelling } from "../reading.js";
 import { hex } from "../sha256.js";
 import { indented, snippets } from "../snippets.js";
 import { answering, button, choice, copy, facts, field } from "../ui.js";
@@ -20,10 +21,10 @@ const elements = (values) => [values.slice(0, VALUES_MAX).map((each) => h("div",
   values.length > VALUES_MAX && `and ${values.length - VALUES_MAX} more`];
 
 // Shows the result of a check.
-const report = (found, revoked) => found.satisfied
+const report = (found, revoked, plugin) => found.satisfied
   ? [h("p", { class: `verdict ${revoked ? "bad" : "good"}`, role: "status" },
     revoked ? "No proof can be made, because the circuit's key is revoked. The input itself is right." : "The input satisfies the circuit: a proof can be made."),
-    facts(...Object.entries(found.public_inputs ?? {}).map(([name, values]) => [name, elements([values].flat())]))]
+    facts(...Object.entries(found.public_inputs ?? {}).map(([name, values]) => [spelling(name, plugin), elements([values].flat())]))]
   : [h("p", { class: "verdict bad", role: "status" }, "The input does not satisfy the circuit."),
     found.code && h("p", {}, h("code", {}, found.code)), failures(found.failures ?? []),
     found.more > 0 && h("p", { class: "quiet" }, `And ${found.more} more.`)];
@@ -106,7 +107,7 @@ export const trial = (circuit, plugin, context) => {
   });
   const check = button("Check", () => send(check, { reveal: reveal.checked }, async (text) => {
     const [found, key] = await Promise.all([call("POST", `circuits/${circuit.id}/check`, { text, signal }), get(`circuits/${circuit.id}/key`, signal)]);
-    return report(found, key.revoked);
+    return report(found, key.revoked, plugin);
   }));
   const submit = async (text, input) => {
     let id;
@@ -123,7 +124,7 @@ export const trial = (circuit, plugin, context) => {
     if (!signal.aborted) context.go(`tasks/${id}`);
   };
   const prove = h("button", { type: "submit", class: "main" }, "Prove");
-  const revealed = (circuit.public_inputs ?? []).map((each) => each.name).join(", ");
+  const revealed = (circuit.public_inputs ?? []).map((each) => spelling(each.name, plugin)).join(", ");
   const whole = h("form", { class: "trial", "aria-label": "Try the circuit" }, draft.element,
     h("p", { class: "hint" }, revealed ? `The proof reveals: ${revealed}.` : "The proof has no public inputs.", " The node sees the whole input. ",
       !circuit.inputs && inBrowser(circuit, draft, signal)),

@@ -320,6 +320,17 @@ async fn the_listener_for_wallets_is_busy_until_it_has_its_plugin_and_serves_non
         let document: Value = serde_json::from_str(&server.ask("GET", path).await.body).unwrap();
         assert_eq!(document["status"], "ok");
     }
+    for (origin, has_counts) in [("", true), ("origin: https://any.example\r\n", false)] {
+        let mut stream = server.connect().await;
+        let request =
+            format!("GET /ready HTTP/1.1\r\nhost: a\r\n{origin}connection: close\r\n\r\n");
+        stream.write_all(request.as_bytes()).await.unwrap();
+        let reply = last_reply(stream).await;
+        assert_eq!(
+            (reply.status, reply.body.contains("jobsPending")),
+            (200, has_counts)
+        );
+    }
     assert_eq!(server.ask("GET", "/proof-versions").await.body, r#"["V2"]"#);
     // `ask` would compare the answer with the API's document, where this path is a page.
     let mut stream = server.connect().await;

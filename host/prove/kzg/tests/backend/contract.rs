@@ -210,7 +210,12 @@ fn a_contract_for_thousands_of_public_inputs_fits_ethereum_and_refuses_each_wron
             calls.extend([changed, with_modulus_added(&right, row)]);
         }
         let gas = call(&contract, &calls);
-        assert!(gas[0].is_some(), "{count}");
+        // With 4,000 inputs, the floor for calldata decides.
+        assert!(
+            gas[0].unwrap().abs_diff(contract.gas) <= contract.gas / 50,
+            "{count}: {gas:?}, {}",
+            contract.gas
+        );
         assert!(gas[1..].iter().all(Option::is_none), "{count}: {gas:?}");
     }
 }

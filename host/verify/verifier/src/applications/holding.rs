@@ -54,6 +54,7 @@ pub(super) fn open(
         account.values = vec![quote(&holding.account)];
         for (name, text) in [("asset", holding.asset), ("date", holding.date)] {
             input.extend(text.map(|text| PublicValue {
+                signal: None,
                 name: name.to_owned(),
                 values: vec![quote(&text)],
                 hex: Vec::new(),

@@ -43,6 +43,10 @@ fn the_table_has_the_circuits_and_claims_of_the_bundled_plugins() {
     // Its circuits come with the requests.
     components.retain(|path| path.file_stem().unwrap() != "zkir");
     components.sort();
+    components.extend(
+        ["member", "member-evm"]
+            .map(|name| path(&format!("../../../plugins/earlier/{name}-0.1.5.wasm"))),
+    );
     let mut table = Vec::new();
     for component in components {
         let code = compile(&fs::read(component).unwrap(), sandbox.limits()).unwrap();

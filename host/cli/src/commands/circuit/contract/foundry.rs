@@ -58,6 +58,7 @@ pub(super) struct Project<'a> {
     pub(super) contract: &'a rest::Contract,
     /// In the contract's order.
     pub(super) inputs: &'a [PublicInput],
+    pub(super) signals: &'a super::Signals,
     /// How many inputs one proof covers.
     pub(super) statements: u32,
     /// The name of the public input that the application stores.
@@ -149,7 +150,7 @@ impl Project<'_> {
     fn position(&self, option: &str, typed: &str) -> anyhow::Result<usize> {
         let name = public_input_named(typed, |name| self.inputs.iter().any(|it| it.name == name));
         let found = self.inputs.iter().position(|input| input.name == name);
-        let listed = super::listed(self.inputs);
+        let listed = super::listed(self.inputs, self.signals);
         found.with_context(|| {
             format!("{option}: the circuit has no public input `{typed}`; it has {listed}")
         })
@@ -172,7 +173,7 @@ impl Project<'_> {
             format!(
                 "name the public input that the application accepts only once, with --nullifier; the circuit has {}. \
                  The others must have the values of the test's proof, unless --free names them",
-                super::listed(self.inputs)
+                super::listed(self.inputs, self.signals)
             )
         })?;
         let nullifier = self.position("--nullifier", nullifier)?;

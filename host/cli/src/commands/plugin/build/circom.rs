@@ -12,7 +12,7 @@ use aureole_build::Component;
 use aureole_circom::{Error, Sources, Translated};
 use aureole_circom_check::R1cs;
 use aureole_ir::Limits;
-use aureole_proof_file::public_name;
+use aureole_proof_file::{Presentation, public_name};
 use aureole_prover::K_MAX;
 use indicatif::ProgressBar;
 use serde_json::json;
@@ -105,7 +105,8 @@ async fn checked_component(
     host.scan().map_err(too_large)?;
     host.compile().await.map_err(too_large)?;
     let described = host.describe().await;
-    described.map_err(|problem| anyhow!("{}: choose --name and --version", problem.detail))?;
+    let described =
+        described.map_err(|problem| anyhow!("{}: choose --name and --version", problem.detail))?;
 
     // The check reads what the finished component returns, so it covers the linker and the adapter too.
     spinner.set_message("checking that no constraint is lost");
@@ -118,7 +119,12 @@ async fn checked_component(
             "checked: {} rows (k = {}) imply all {} constraints",
             shape.rows_used, shape.k, r1cs.constraint_count
         ));
-        let names = Vec::from_iter(circuit.circuit().public_inputs.iter().map(|it| it.name.as_str()));
+        let inputs = described.public_inputs.iter().map(|it| (&*it.name, &*it.summary));
+        let signals = Presentation::default().with_signals(inputs.clone()).signals;
+        let names = Vec::from_iter(inputs.map(|(name, _)| match signals.get(name) {
+            Some(signal) => format!("{signal} (`{name}` in the API)"),
+            None => name.to_owned(),
+        }));
         if !names.is_empty() {
             print::remark(format_args!("public inputs, in their order: {}", names.join(", ")));
         }
@@ -178,6 +184,7 @@ fn translate(
     }
     let sources = Sources {
         public_names: &public_names(&options.public_names)?,
+        compared: &options.compared,
         has_receipts: options.receipts,
         r1cs,
         sym: &mut BufReader::new(sym),
