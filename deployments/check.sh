@@ -80,6 +80,7 @@ compose() {
     check "compose/apply.yaml: config" env AUREOLE_APPLY_DIR="$work" "${command[@]}" -f compose/compose.yaml \
         -f compose/apply.yaml -f compose/apply-ceremonies.yaml config --quiet
     check "compose/outbound.yaml: config" "${command[@]}" -f compose/compose.yaml -f compose/outbound.yaml config --quiet
+    check "compose/gpu.yaml: config" "${command[@]}" -f compose/compose.yaml -f compose/gpu.yaml config --quiet
     command+=(-f compose/compose.yaml -f compose/object-store.yaml)
     check "compose/object-store.yaml: names a missing variable" \
         sh -c 'AUREOLE_S3_URL="" "$@" config 2>&1 | grep "required variable AUREOLE_S3_"' - "${command[@]}"

@@ -34,6 +34,8 @@ USER 10001:10001
 WORKDIR /var/lib/aureole
 # A user that /etc/passwd lacks would get `/` as its home, where commands cannot keep their cache.
 ENV AUREOLE_DATA_DIR=/var/lib/aureole HOME=/var/lib/aureole
+# With this, NVIDIA's runtime adds the driver's library to a container that has a GPU.
+ENV NVIDIA_DRIVER_CAPABILITIES=compute,utility
 # REST, where the process has the gateway role; and what the processes say to each other.
 EXPOSE 8080 7400
 # SIGTERM drains: running proofs are finished or handed back within worker.drain_ms.

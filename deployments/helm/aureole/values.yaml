@@ -256,6 +256,9 @@ worker:
   graceSeconds: 60
   # Target seconds of queued work per worker; above it, the autoscaler adds workers. Needs monitoring.
   queueSeconds: 60
+  # NVIDIA's GPUs for each worker. The cluster needs NVIDIA's device plugin, and some clusters its runtime class.
+  gpus: 0
+  runtimeClassName: null
   # Hands scaling to KEDA 2.19 or later, in place of the autoscaler by CPU. minReplicas may then be 0.
   keda:
     enabled: false

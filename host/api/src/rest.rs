@@ -76,7 +76,7 @@ pub use webhook::{
     Delivery, DeliveryList, DeliveryState, Event, EventKind, Webhook, WebhookList, WebhookRequest,
     WebhookTest,
 };
-pub use worker::{WorkerInfo, WorkerList};
+pub use worker::{Gpu, WorkerInfo, WorkerList};
 
 #[cfg(test)]
 mod tests;

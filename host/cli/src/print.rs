@@ -350,6 +350,7 @@ pub(crate) fn task(task: &rest::Task, statement: &[String]) {
         fact("times", Some(shown.join(", ")));
     }
     fact("processor", task.processor_ms.map(|ms| format!("{ms} ms")));
+    fact("device", task.device.as_deref().map(foreign));
     statement.iter().for_each(line);
     if let Some(proof) = &task.proof {
         fact(

@@ -45,6 +45,7 @@ impl Workbench {
         let folder = tempfile::tempdir().context("could not create a temporary folder")?;
         let depot = Depot::open_temporary(&folder.path().join("depot"))?;
         let command = ChildCommand::current().context("could not find the path of this program")?;
+        let k_min = setting("AUREOLE_GPU_K_MIN")?.unwrap_or(Gpus::K_MIN);
         let provers = |gpus: Gpus| {
             let mut config =
                 ProversConfig::new(command.clone(), or_temporary(params_dir())?, cores());
@@ -56,7 +57,7 @@ impl Workbench {
                     (cache.join("proving-keys"), KEY_FILES_BYTES);
             }
             let code_dir = cache_dir().unwrap_or_else(|_| folder.path().to_owned());
-            config.gpus = GpuSettings::new(gpus, Gpus::K_MIN, code_dir.join("gpu-code"));
+            config.gpus = GpuSettings::new(gpus, k_min, code_dir.join("gpu-code"));
             match purpose {
                 Purpose::Trial => config.setup = Setup::Unsafe,
                 Purpose::Real => {
@@ -85,10 +86,21 @@ impl Workbench {
         };
         Ok(Self {
             sandboxes,
-            provers: provers(Gpus::All)?,
+            provers: provers(setting("AUREOLE_GPUS")?.unwrap_or_default())?,
             verifier: provers(Gpus::None)?,
             depot: depot.clone(),
             _folder: folder,
         })
     }
+}
+
+/// A variable that has the value of a worker's setting. A word needs no quotes.
+fn setting<T: serde::de::DeserializeOwned>(variable: &str) -> anyhow::Result<Option<T>> {
+    let Some(text) = std::env::var_os(variable) else {
+        return Ok(None);
+    };
+    let text = text.to_string_lossy();
+    let value = serde_json::from_str(&text).unwrap_or_else(|_| serde_json::json!(text));
+    let read = serde_json::from_value(value).map(Some);
+    read.with_context(|| format!("{variable} is `{text}`"))
 }

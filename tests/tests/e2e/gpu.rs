@@ -6,7 +6,7 @@ use std::fs;
 use aureole_client::rest::{Task, TaskRequest};
 #[cfg(target_os = "linux")]
 use aureole_tests::Process;
-use aureole_tests::{Node, Options, eventually, fixture, http, plugin};
+use aureole_tests::{Node, Options, cli, eventually, fixture, http, params_dir, plugin};
 use serde_json::{Value, json};
 
 fn node(worker: &str) -> anyhow::Result<Node> {
@@ -53,13 +53,21 @@ async fn a_gpu_proves_over_bn254_and_only_its_provers_get_the_drivers_variables(
 -> anyhow::Result<()> {
     let node = node("gpus = \"emulated\"\ngpu_k_min = 1")?;
     let node = node.having(&["preimage", "preimage-evm"]).await?;
-    prove(&node, preimage()).await?;
-    prove(
-        &node,
-        json!({"plugin": "preimage", "input": aureole_tests::preimage_input(1)}),
-    )
-    .await?;
+    let over_pasta = json!({"plugin": "preimage", "input": aureole_tests::preimage_input(1)});
+    for (request, device) in [(preimage(), "gpu"), (over_pasta, "cpu")] {
+        assert_eq!(prove(&node, request).await?.device.as_deref(), Some(device));
+    }
     assert_eq!(proofs(&node)?, [1, 1]);
+    let get = |path: &str| http::get(node.url(), &format!("/api/v1/{path}"))?.json();
+    assert_eq!(
+        get("workers")?["workers"][0]["gpus"][0]["memory_bytes"],
+        1 << 30
+    );
+    for line in get("admin/bill")?["lines"].as_array().into_iter().flatten() {
+        let is_over_bn254 = line["plugin"].to_string().contains("evm");
+        assert_eq!(line["gpu_proofs"], u64::from(is_over_bn254), "{line}");
+        assert_eq!(line["gpu_ms"] != 0, is_over_bn254, "{line}");
+    }
 
     let mut with_driver = 0;
     for child in node.children()? {
@@ -99,8 +107,47 @@ async fn a_card_that_is_missing_costs_no_attempt_and_the_log_says_why() -> anyho
     node.upload(plugin("preimage-evm")?).await?;
     assert_eq!(prove(&node, preimage()).await?.attempts.len(), 1);
     assert_eq!(proofs(&node)?, [0, 1]);
+    assert!(http::get(node.url(), "/api/v1/workers")?.json()?["workers"][0]["gpus"].is_null());
     let is_logged = async || Ok(node.log()?.contains("GPU 99 is not used").then_some(()));
     eventually("the warning", is_logged).await
+}
+
+#[tokio::test]
+async fn it_proves_beside_the_check_and_a_wrong_witness_gets_its_report_and_no_proof()
+-> anyhow::Result<()> {
+    let node = node("gpus = \"emulated\"\ngpu_k_min = 1")?;
+    node.upload(fixture("power")?).await?;
+    let power = |secret: u32| json!({"plugin": "power", "input": {"secret": secret}});
+    prove(&node, power(3)).await?;
+    let wrong = submit(&node, power(99)).await?;
+    let wrong = node
+        .client()?
+        .task(&wrong.id, std::time::Duration::from_secs(60))
+        .await?;
+    let code = wrong.error.as_ref().map(|it| it.code());
+    assert_eq!(
+        (code, wrong.attempts.len()),
+        (Some("witness.unsatisfied"), 1)
+    );
+    prove(&node, power(4)).await?;
+    assert_eq!(proofs(&node)?, [2, 0]);
+    Ok(())
+}
+
+#[test]
+fn a_local_proof_uses_the_chosen_gpu() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    for (gpus, device) in [("emulated", "gpu"), ("none", "cpu")] {
+        let run = |line: &str| {
+            let mut command = cli::command(&params_dir()?, None, folder.path())?;
+            command.envs([("AUREOLE_GPUS", gpus), ("AUREOLE_GPU_K_MIN", "1")]);
+            cli::run(command.args(line.split(' ')))
+        };
+        let proved = run("prove --local preimage-evm --example --file proof.json --output json")?;
+        assert_eq!(proved.json()?["device"], device);
+        run("verify proof.json")?.text()?;
+    }
+    Ok(())
 }
 
 /// Ends the only prover while it has a task. Returns where the proofs before and after that were made.

@@ -111,6 +111,7 @@ securityContext: {{ toJson $pods.securityContext }}
 
 {{- define "aureole.worker.resources" -}}
 {{- $resources := deepCopy .Values.worker.resources }}
+{{- with .Values.worker.gpus }}{{ $_ := set $resources.limits "nvidia.com/gpu" (int .) }}{{ end }}
 {{- merge $resources (dict "limits" (dict "cpu" $resources.requests.cpu)) | toJson }}
 {{- end }}
 

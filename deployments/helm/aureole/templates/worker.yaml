@@ -12,6 +12,9 @@ spec:
       {{- include "aureole.metadata" (dict "root" $ "component" "worker") | nindent 6 }}
     spec:
       {{- include "aureole.pod" (dict "root" $ "component" "worker") | nindent 6 }}
+      {{- with .Values.worker.runtimeClassName }}
+      runtimeClassName: {{ . | quote }}
+      {{- end }}
       # Above worker.drain_ms: what runs is finished or handed back.
       terminationGracePeriodSeconds: {{ int .Values.worker.graceSeconds }}
       affinity:

@@ -7352,6 +7352,21 @@ pub struct JoinRequest {
     /// The version of the worker's program; empty means older than this field.
     #[prost(string, tag = "12")]
     pub version: ::prost::alloc::string::String,
+    /// Its GPUs that have passed their test; at most 64.
+    #[prost(message, repeated, tag = "13")]
+    pub gpus: ::prost::alloc::vec::Vec<WorkerGpu>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WorkerGpu {
+    /// The card's model.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// Its free memory when the worker started.
+    #[prost(uint64, tag = "2")]
+    pub memory_bytes: u64,
+    /// The smallest k that the worker proves on it.
+    #[prost(uint32, tag = "3")]
+    pub k_min: u32,
 }
 /// Circuits whose keys a worker has in memory, most recently used last; at most 64.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -7537,6 +7552,9 @@ pub struct CompleteRequest {
     /// The processor time of the child processes that worked for the attempt. An earlier worker sends none.
     #[prost(uint64, optional, tag = "10")]
     pub processor_ms: ::core::option::Option<u64>,
+    /// A GPU has made the proof.
+    #[prost(bool, tag = "11")]
+    pub on_gpu: bool,
     #[prost(oneof = "complete_request::Result", tags = "4, 5, 6")]
     pub result: ::core::option::Option<complete_request::Result>,
 }

@@ -710,7 +710,7 @@ pub struct TrustWorkerRequest {
     #[prost(string, tag = "1")]
     pub worker: ::prost::alloc::string::String,
 }
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Worker {
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
@@ -755,6 +755,19 @@ pub struct Worker {
     /// The code of its last failure, from when it is set aside until it completes a task again.
     #[prost(string, optional, tag = "15")]
     pub set_aside: ::core::option::Option<::prost::alloc::string::String>,
+    /// Its GPUs that have passed their test.
+    #[prost(message, repeated, tag = "16")]
+    pub gpus: ::prost::alloc::vec::Vec<Gpu>,
+}
+/// One GPU of a worker.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Gpu {
+    /// The card's model.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// Its free memory when the worker started.
+    #[prost(uint64, tag = "2")]
+    pub memory_bytes: u64,
 }
 /// The state of the cluster.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -2899,6 +2912,9 @@ pub struct Task {
     /// When it was erased. An erased task has no proof, public inputs, receipt or labels.
     #[prost(string, optional, tag = "21")]
     pub erased_at: ::core::option::Option<::prost::alloc::string::String>,
+    /// Where its proof was made: `gpu` or `cpu`.
+    #[prost(string, optional, tag = "22")]
+    pub device: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Nested message and enum types in `Task`.
 pub mod task {
@@ -3659,6 +3675,12 @@ pub struct BillLine {
     /// Proofs and preparations without processor time, because their worker has an earlier version.
     #[prost(uint64, tag = "11")]
     pub unmeasured: u64,
+    /// The proofs that a GPU has made.
+    #[prost(uint64, tag = "12")]
+    pub gpu_proofs: u64,
+    /// The clock time of those proofs on their GPU, in milliseconds.
+    #[prost(uint64, tag = "13")]
+    pub gpu_ms: u64,
 }
 /// An API key without its secret.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -6,7 +6,7 @@ use super::Timestamp;
 
 /// The first line of the CSV form.
 const COLUMNS: &str = "start,end,tenant,plugin,component,proofs,preparations,failed,cancelled,\
-                       input_bytes,processor_ms,failed_processor_ms,unmeasured\n";
+                       input_bytes,processor_ms,failed_processor_ms,unmeasured,gpu_proofs,gpu_ms\n";
 
 /// The tasks that ended in a period, summed by tenant and plugin.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,6 +49,12 @@ pub struct BillLine {
     pub failed_processor_ms: u64,
     /// Proofs and preparations without processor time, because their worker has an earlier version.
     pub unmeasured: u64,
+    /// The proofs that a GPU has made.
+    #[serde(default)]
+    pub gpu_proofs: u64,
+    /// The clock time of those proofs on their GPU, in milliseconds.
+    #[serde(default)]
+    pub gpu_ms: u64,
 }
 
 // === impl Bill ===
@@ -74,6 +80,8 @@ impl Bill {
                 line.processor_ms,
                 line.failed_processor_ms,
                 line.unmeasured,
+                line.gpu_proofs,
+                line.gpu_ms,
             ];
             cells.extend(numbers.map(|number| number.to_string()));
             csv.push_str(&cells.join(","));

@@ -200,6 +200,9 @@ pub struct Task {
     /// if no worker reported it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub processor_ms: Option<u64>,
+    /// Where its proof was made: `gpu` or `cpu`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub device: Option<String>,
     /// The public inputs by name. In a proof of several inputs, each name has the elements of all
     /// inputs, in order.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -49,6 +49,19 @@ pub struct WorkerInfo {
     /// The code of its last failure, from when it is set aside until it completes a task again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub set_aside: Option<String>,
+    /// Its GPUs that have passed their test.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gpus: Vec<Gpu>,
+}
+
+/// One GPU of a worker.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct Gpu {
+    /// The card's model.
+    pub name: String,
+    /// Its free memory when the worker started.
+    pub memory_bytes: u64,
 }
 
 /// The workers.

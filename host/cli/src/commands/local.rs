@@ -126,6 +126,7 @@ pub(crate) async fn prove(
         "key_digest": manifest.key_digest,
         "public_inputs": as_in_task(&manifest.public_inputs),
         "proof_bytes": proved.proof.len(),
+        "device": if proved.is_from_gpu { "gpu" } else { "cpu" },
         "timings_ms": {
             "witness": milliseconds(witness),
             "check": milliseconds(proved.check),

@@ -41,5 +41,13 @@ fn abilities(worker: &WorkerInfo) -> impl Iterator<Item = String> {
         worker.memory_bytes.map(|all| format!("{} MiB", all >> 20)),
         worker.version.as_ref().map(|it| format!("version {it}")),
     ];
-    abilities.into_iter().flatten()
+    let gpus = worker.gpus.iter();
+    let gpus = gpus.map(|gpu| {
+        format!(
+            "{} with {} MiB",
+            print::foreign(&gpu.name),
+            gpu.memory_bytes >> 20
+        )
+    });
+    abilities.into_iter().flatten().chain(gpus)
 }

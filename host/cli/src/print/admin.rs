@@ -7,16 +7,19 @@ use super::line;
 /// A bill: its period, and a table.
 pub(crate) fn bill(bill: &Bill) {
     line(format_args!("{} to {}", bill.start, bill.end));
-    line("tenant            plugin                      proofs   failed  processor ms  unmeasured");
+    line(
+        "tenant            plugin                      proofs   failed  processor ms  unmeasured    GPU ms",
+    );
     for it in &bill.lines {
         line(format_args!(
-            "{:<17} {:<25} {:>8} {:>8} {:>13} {:>11}",
+            "{:<17} {:<25} {:>8} {:>8} {:>13} {:>11} {:>9}",
             it.tenant,
             it.plugin.as_deref().unwrap_or("-"),
             it.proofs,
             it.failed,
             it.processor_ms,
-            it.unmeasured
+            it.unmeasured,
+            it.gpu_ms
         ));
     }
 }

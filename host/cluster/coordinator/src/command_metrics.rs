@@ -102,7 +102,11 @@ pub(crate) fn count_times(state: &State, task: TaskId, meters: &LeaderMeters) {
     let Some(task) = state.task(&task) else {
         return;
     };
-    for (stage, micros) in &task.timings {
+    for (stage, micros) in task
+        .timings
+        .iter()
+        .filter(|it| *it.0 != aureole_ledger::Stage::Gpu)
+    {
         meters.stage(stage.name(), Duration::from_micros(*micros));
     }
     if let Some(finished) = task.finished_at {

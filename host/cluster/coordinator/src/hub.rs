@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use aureole_api::internal::v1;
 use aureole_ledger::{
-    AttemptRef, Digest, Millis, Stage, TaskId, TrustRecord, WorkerId, WorkerView,
+    AttemptRef, Digest, Millis, Stage, TaskId, TrustRecord, WorkerGpu, WorkerId, WorkerView,
 };
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, watch};
@@ -48,6 +48,8 @@ pub struct WorkerStatus {
     pub version: String,
     /// The code of its last failure, from when it is set aside until it completes a task again.
     pub set_aside: Option<String>,
+    /// Its GPUs that have passed their test.
+    pub gpus: Vec<WorkerGpu>,
 }
 
 impl WorkerStatus {
@@ -71,6 +73,7 @@ pub(crate) struct JoiningWorker {
     pub(crate) draining: bool,
     pub(crate) k_max: u32,
     pub(crate) version: String,
+    pub(crate) gpus: Vec<WorkerGpu>,
     pub(crate) failures: Failures,
 }
 
@@ -140,6 +143,7 @@ impl JoiningWorker {
             backends: self.backends.clone(),
             k_max: self.k_max,
             version: self.version.clone(),
+            gpus: self.gpus.clone(),
             health: self.failures.health(now),
         }
     }
@@ -375,6 +379,7 @@ impl Hub {
                 distrust: TrustRecord::default(),
                 k_max: worker.k_max,
                 version: worker.version.clone(),
+                gpus: worker.gpus.clone(),
                 set_aside: worker.failures.set_aside(),
             })
             .collect()

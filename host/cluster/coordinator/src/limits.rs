@@ -146,3 +146,9 @@ pub(crate) const STALL_HANGS_WITHOUT_SECOND: u32 = 9;
 
 /// How often a verifier that did not start is tried again: as often as the members exchange their health.
 pub(crate) const VERIFIER_RETRY: Duration = Duration::from_secs(1);
+
+/// GPUs of one worker. The largest machines have 16.
+pub(crate) const GPUS_MAX: usize = 64;
+
+/// Bytes that are kept of a GPU's name, such as "NVIDIA H200".
+pub(crate) const GPU_NAME_BYTES_MAX: usize = 64;

@@ -14,8 +14,8 @@ use tonic::Status;
 use crate::failures::Failures;
 use crate::hub::JoiningWorker;
 use crate::limits::{
-    ATTEMPTS_NAMED_MAX, BACKEND_BYTES_MAX, BACKENDS_MAX, SLOTS_MAX, WARM_CIRCUITS_MAX,
-    WORKER_VERSION_BYTES_MAX,
+    ATTEMPTS_NAMED_MAX, BACKEND_BYTES_MAX, BACKENDS_MAX, GPU_NAME_BYTES_MAX, GPUS_MAX, SLOTS_MAX,
+    WARM_CIRCUITS_MAX, WORKER_VERSION_BYTES_MAX,
 };
 
 /// Bytes of the id of a worker's process. Workers use 16 random bytes.
@@ -100,6 +100,7 @@ pub(crate) fn joining(request: v1::JoinRequest) -> Result<JoiningWorker, WireErr
         draining,
         k_max,
         version,
+        gpus,
         ..
     } = request;
     if !(1..=SLOTS_MAX).contains(&slots) {
@@ -119,7 +120,26 @@ pub(crate) fn joining(request: v1::JoinRequest) -> Result<JoiningWorker, WireErr
         );
         return Err(wrong("backends", reason));
     }
+    if gpus.len() > GPUS_MAX {
+        return Err(wrong(
+            "gpus",
+            format!("{} entries, the limit is {GPUS_MAX}", gpus.len()),
+        ));
+    }
+    // The driver names a card, and an odd name must not keep its worker out.
+    let gpus = gpus.into_iter().map(|gpu| {
+        let name = gpu
+            .name
+            .chars()
+            .filter(|it| it.is_ascii_graphic() || *it == ' ');
+        aureole_ledger::WorkerGpu {
+            name: name.take(GPU_NAME_BYTES_MAX).collect(),
+            memory_bytes: gpu.memory_bytes,
+            k_min: gpu.k_min,
+        }
+    });
     Ok(JoiningWorker {
+        gpus: gpus.collect(),
         id: worker_id(&request.worker_id)?,
         instance: self::instance(instance)?,
         cores,

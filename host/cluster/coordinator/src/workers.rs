@@ -372,6 +372,7 @@ impl Workers for WorkersService {
             completion: wire::completion(request.result)?,
             peak_memory_bytes: (request.peak_memory_bytes > 0).then_some(request.peak_memory_bytes),
             own_prover: request.own_prover,
+            on_gpu: request.on_gpu,
             processor_ms: request.processor_ms,
         };
         let reply = self

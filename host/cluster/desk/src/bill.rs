@@ -57,6 +57,8 @@ impl Desk {
             processor_ms: sum.processor_ms,
             failed_processor_ms: sum.failed_processor_ms,
             unmeasured: (sum.proofs + sum.preparations).saturating_sub(sum.measured),
+            gpu_proofs: sum.gpu.proofs,
+            gpu_ms: sum.gpu.micros / 1000,
         }
     }
 }

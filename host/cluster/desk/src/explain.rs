@@ -78,7 +78,10 @@ impl Desk {
 }
 
 fn view(explanation: &Explanation) -> rest::Explanation {
-    let (wait, summary) = words(&explanation.wait);
+    let (wait, mut summary) = words(&explanation.wait);
+    if explanation.has_gpu && matches!(explanation.wait, Wait::Result { .. } | Wait::Nothing) {
+        summary += ", with a GPU";
+    }
     let deadline = explanation.deadline.map(rest::Timestamp::from_millis);
     rest::Explanation {
         task: explanation.task.to_string(),
@@ -182,6 +185,15 @@ fn words(wait: &Wait) -> (rest::Wait, String) {
             };
             let text =
                 format!("it needs {needed} bytes of memory, {free} are free on {worker}{kept}");
+            (rest::Wait::Memory, text)
+        }
+        Wait::GpuMemory {
+            worker,
+            needed,
+            free,
+        } => {
+            let text =
+                format!("it needs {needed} bytes on a GPU, {free} are free on those of {worker}");
             (rest::Wait::Memory, text)
         }
         Wait::Slot { slots } => {

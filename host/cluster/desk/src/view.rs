@@ -194,6 +194,7 @@ impl Desk {
             attempts: record.attempts.iter().map(attempt).collect(),
             timings_ms: timings(record),
             processor_ms: entry.processor_ms,
+            device: device(record).map(str::to_owned),
             public_inputs: None,
             together: Vec::new(),
             proof: None,
@@ -392,7 +393,7 @@ pub(super) fn stage_name(stage: Stage) -> rest::Stage {
         Stage::Keygen => rest::Stage::Keygen,
         Stage::Witness => rest::Stage::Witness,
         Stage::Check => rest::Stage::Check,
-        Stage::Prove => rest::Stage::Prove,
+        Stage::Prove | Stage::Gpu => rest::Stage::Prove,
         Stage::Verify => rest::Stage::Verify,
     }
 }
@@ -405,6 +406,12 @@ fn attempt(attempt: &aureole_ledger::Attempt) -> rest::Attempt {
         ended_at: attempt.ended_at.map(rest::Timestamp::from_millis),
         problem: attempt.problem.as_ref().map(api_problem),
     }
+}
+
+/// Where a task's proof was made.
+fn device(record: &TaskRecord) -> Option<&'static str> {
+    let has = |stage| record.timings.contains_key(&stage);
+    has(Stage::Prove).then(|| if has(Stage::Gpu) { "gpu" } else { "cpu" })
 }
 
 fn timings(record: &TaskRecord) -> Option<rest::Timings> {

@@ -45,6 +45,10 @@ impl Handle<ListWorkers> for Desk {
                 memory_bytes: Some(worker.memory_bytes).filter(|bytes| *bytes > 0),
                 version: Some(worker.version).filter(|version| !version.is_empty()),
                 set_aside: worker.set_aside,
+                gpus: Vec::from_iter(worker.gpus.into_iter().map(|gpu| rest::Gpu {
+                    name: gpu.name,
+                    memory_bytes: gpu.memory_bytes,
+                })),
                 ..info(&worker.id, worker.distrust)
             };
             workers.insert(worker.id, joined);
@@ -100,5 +104,6 @@ fn info(worker: &WorkerId, distrust: TrustRecord) -> rest::WorkerInfo {
         memory_bytes: None,
         version: None,
         set_aside: None,
+        gpus: Vec::new(),
     }
 }

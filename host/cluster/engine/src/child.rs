@@ -126,7 +126,7 @@ fn serve(kind: Kind) -> Result<(), String> {
         ) => {
             let backends = Backends::open(&params_dir, &ceremony_dir, setup, options);
             let mut backends = backends.map_err(|error| error.to_string())?;
-            if let Some(settings) = gpus {
+            if let Some(settings) = &gpus {
                 backends = backends.with_gpus(&settings.gpus, settings.k_min);
             }
             let settings = prover::Settings {
@@ -136,6 +136,7 @@ fn serve(kind: Kind) -> Result<(), String> {
                 shared_key_bytes,
                 verifies_only,
                 prepares_next,
+                gpus,
             };
             Box::new(prover::Prover::new(
                 backends.with_key_files(key_files),

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
-use aureole_prover::Gpus;
+use aureole_prover::{Gpus, TestedGpu};
 use rustix::process::Signal;
 use serde::{Deserialize, Serialize};
 
@@ -45,6 +45,9 @@ pub struct GpuSettings {
     pub(crate) k_min: u32,
     /// Where the driver keeps the kernels that it has compiled, which takes seconds.
     code_dir: PathBuf,
+    /// The cards that have passed the worker's test.
+    #[serde(skip)]
+    pub(crate) tested: Vec<TestedGpu>,
 }
 
 impl GpuSettings {
@@ -60,7 +63,17 @@ impl GpuSettings {
             gpus,
             k_min,
             code_dir,
+            tested: Vec::new(),
         })
+    }
+
+    /// Leaves only these cards. `None` if there is none.
+    pub(crate) fn only(mut self, tested: Vec<TestedGpu>) -> Option<Self> {
+        if self.gpus != Gpus::Emulated {
+            self.gpus = Gpus::Numbered(tested.iter().map(|gpu| gpu.number).collect());
+        }
+        self.tested = tested;
+        (!self.tested.is_empty()).then_some(self)
     }
 
     /// The variables that the driver needs in a child, whose environment is otherwise empty.

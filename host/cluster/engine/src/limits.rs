@@ -179,3 +179,6 @@ pub(crate) const DETAIL_BYTES_MAX: usize = 1024;
 pub(crate) const COMPONENT_BYTES_MAX: u64 = 8 << 20;
 /// Every worker computes Pasta's parameters up to this k when it starts, so they are not shared.
 pub(crate) const PARAMS_AT_START_K_MAX: u32 = 14;
+
+/// How long a worker's start waits for the test of its GPUs. The driver first compiles the kernels, once for each model.
+pub(crate) const GPU_TEST_TIMEOUT: Duration = Duration::from_secs(120);

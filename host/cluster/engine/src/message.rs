@@ -126,6 +126,8 @@ pub(crate) enum Request {
     /// Prover child: generate the parameters that are missing on disk. Replies: [`Reply::Params`]
     /// for each k before it is generated, then [`Reply::Done`].
     GenerateParams { k_min: u32, k_max: u32 },
+    /// Prover child: prove a known circuit on each of its GPUs. Reply: [`Reply::Gpus`].
+    TestGpus,
     /// Schema child: check a document within so much processor time. Blobs: schema, document. Replies:
     /// [`Reply::Usage`], then [`Reply::SchemaRefused`], or [`Reply::Done`] with the document if it has changed.
     CheckSchema { subject: Subject, limit: Duration },
@@ -192,6 +194,11 @@ pub(crate) enum Reply {
     Crates {
         crates: String,
         ceremony: Option<String>,
+    },
+    /// The GPUs that have passed their test, and why the others have not.
+    Gpus {
+        passed: Vec<aureole_prover::TestedGpu>,
+        problems: Vec<String>,
     },
     /// Keys are warm.
     Prepared(Box<Prepared>),

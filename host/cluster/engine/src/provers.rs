@@ -7,6 +7,7 @@
 mod config;
 mod cores;
 mod crates;
+mod gpus;
 mod session;
 mod shared;
 mod stored;

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits::{BILL_DAYS_MAX, BILL_ROWS_MAX};
 use crate::state::Shared;
-use crate::{Digest, Millis, State, TaskId, TaskKind, TaskPhase, TenantId};
+use crate::{Digest, Millis, Stage, State, TaskId, TaskKind, TaskPhase, TenantId};
 
 /// The level from which ended tasks are counted.
 pub const BILL_LEVEL: u32 = 7;
@@ -41,7 +41,22 @@ pub struct BillTotals {
     pub processor_ms: u64,
     /// The processor time of the attempts with which tasks failed.
     pub failed_processor_ms: u64,
+    /// The proofs that a GPU has made. A snapshot has them in [`GpuDays`].
+    #[serde(skip)]
+    pub gpu: GpuTotals,
 }
+
+/// Sums over the proofs that a GPU has made.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GpuTotals {
+    /// Their number.
+    pub proofs: u64,
+    /// The clock time of their stage `Prove`.
+    pub micros: u64,
+}
+
+/// The sums of each day that [`Bills`] has.
+pub(crate) type GpuDays = BTreeMap<u64, Shared<BTreeMap<BillKey, GpuTotals>>>;
 
 /// The replicated part.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,7 +71,10 @@ pub(crate) struct Bills {
 
 /// The rows of some days.
 #[derive(Debug)]
-pub struct BilledDays(Vec<Shared<BTreeMap<BillKey, BillTotals>>>);
+pub struct BilledDays {
+    all: Vec<Shared<BTreeMap<BillKey, BillTotals>>>,
+    gpu: Vec<Shared<BTreeMap<BillKey, GpuTotals>>>,
+}
 
 // === impl BilledDays ===
 
@@ -64,7 +82,7 @@ impl BilledDays {
     /// Sums the days, for one tenant or all.
     pub fn sums(&self, tenant: Option<&TenantId>) -> BTreeMap<BillKey, BillTotals> {
         let mut sums = BTreeMap::<BillKey, BillTotals>::new();
-        for rows in &self.0 {
+        for rows in &self.all {
             let from_tenant = match tenant {
                 Some(tenant) => rows.range((tenant.clone(), None)..),
                 None => rows.range::<BillKey, _>(..),
@@ -74,7 +92,21 @@ impl BilledDays {
                 sums.entry(key.clone()).or_default().add(totals);
             }
         }
+        for (key, totals) in self.gpu.iter().flat_map(|rows| rows.iter()) {
+            if let Some(sum) = sums.get_mut(key) {
+                sum.gpu.add(*totals);
+            }
+        }
         sums
+    }
+}
+
+// === impl GpuTotals ===
+
+impl GpuTotals {
+    const fn add(&mut self, other: Self) {
+        self.proofs = self.proofs.saturating_add(other.proofs);
+        self.micros = self.micros.saturating_add(other.micros);
     }
 }
 
@@ -137,7 +169,12 @@ impl State {
     pub fn billed_days(&self, days: Range<u64>) -> BilledDays {
         let kept = self.facts().bills.days.iter();
         let wanted = kept.filter(|(day, _)| days.contains(day));
-        BilledDays(wanted.map(|(_, rows)| rows.clone()).collect())
+        let of_gpus = self.facts().gpu_bills.iter();
+        let of_gpus = of_gpus.filter(|(day, _)| days.contains(day));
+        BilledDays {
+            all: wanted.map(|(_, rows)| rows.clone()).collect(),
+            gpu: of_gpus.map(|(_, rows)| rows.clone()).collect(),
+        }
     }
 
     /// Returns the time after which every ended task is in [`State::bill`].
@@ -169,6 +206,9 @@ impl State {
             (TaskPhase::Done, _) => totals.preparations = 1,
             (TaskPhase::Cancelled, _) => totals.cancelled = 1,
             _ => totals.failed = 1,
+        }
+        if let Some(&micros) = task.timings.get(&Stage::Gpu) {
+            totals.gpu = GpuTotals { proofs: 1, micros };
         }
         self.add_to_bill(id, &totals);
     }
@@ -202,7 +242,21 @@ impl State {
         let is_plugin = |it: &Digest| self.plugin(it).is_some_and(|it| it.facts.is_some());
         let key = (task.tenant.clone(), component.filter(is_plugin));
         let day = task.finished_at.unwrap_or_default() / DAY_MS;
-        self.facts_mut().bills.add(day, key, totals);
+        let facts = self.facts_mut();
+        if totals.gpu.proofs > 0 {
+            let rows = facts.gpu_bills.entry(day);
+            let rows = rows.or_insert_with(|| BTreeMap::new().into()).to_mut();
+            rows.entry(key.clone()).or_default().add(totals.gpu);
+        }
+        facts.bills.add(day, key, totals);
+        let first = facts.bills.days.keys().next();
+        while let Some(oldest) = facts
+            .gpu_bills
+            .first_entry()
+            .filter(|it| Some(it.key()) < first)
+        {
+            oldest.remove();
+        }
         true
     }
 }

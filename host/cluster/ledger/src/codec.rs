@@ -21,7 +21,7 @@ const STATE_MAGIC: [u8; 8] = *b"AURLEDGR";
 /// The version of the state's layout, written after the magic word. Each level has its own version,
 /// even if it appends no field. A new enum variant may appear anywhere in the state, so an older
 /// build must refuse the state by its version before it decodes the body.
-const STATE_VERSION: u16 = 22;
+const STATE_VERSION: u16 = 23;
 
 /// The difference between a state's version and its level.
 const VERSIONS_BEFORE_LEVELS: u16 = 7;
@@ -39,20 +39,21 @@ const _: () = assert!(
 /// version writes for empty values. `None` for an unsupported version.
 const fn lacking(version: u16) -> Option<&'static [u8]> {
     match version {
-        LEVEL_0_VERSION => Some(&[0; 33]),
-        8 | 9 => Some(&[0; 31]),
-        10 => Some(&[0; 30]),
-        11 => Some(&[0; 29]),
-        12 => Some(&[0; 27]),
-        13 => Some(&[0; 26]),
-        14 => Some(&[0; 23]),
-        15 => Some(&[0; 22]),
-        16 => Some(&[0; 19]),
-        17 => Some(&[0; 16]),
-        18 => Some(&[0; 14]),
-        19 => Some(&[0; 11]),
-        20 => Some(&[0; 5]),
-        21 => Some(&[0; 3]),
+        LEVEL_0_VERSION => Some(&[0; 34]),
+        8 | 9 => Some(&[0; 32]),
+        10 => Some(&[0; 31]),
+        11 => Some(&[0; 30]),
+        12 => Some(&[0; 28]),
+        13 => Some(&[0; 27]),
+        14 => Some(&[0; 24]),
+        15 => Some(&[0; 23]),
+        16 => Some(&[0; 20]),
+        17 => Some(&[0; 17]),
+        18 => Some(&[0; 15]),
+        19 => Some(&[0; 12]),
+        20 => Some(&[0; 6]),
+        21 => Some(&[0; 4]),
+        22 => Some(&[0; 1]),
         STATE_VERSION => Some(&[]),
         _ => None,
     }

@@ -10,12 +10,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::limits::{CEREMONY_WAIT_MS, REFUSED_PROOF_WAIT_MS};
 use crate::{
-    Attempt, Digest, MemoryNeed, Millis, ProvingSpeed, State, TaskKind, TaskRecord, WorkerHealth,
-    WorkerId, WorkerView, codes,
+    Attempt, Digest, MemoryNeed, Millis, ProvingSpeed, State, TaskKind, TaskRecord, WorkerGpu,
+    WorkerHealth, WorkerId, WorkerView, codes,
 };
 
 /// The backend that a task is assumed to need while its plugin's backend is unknown.
 const USUAL_BACKEND: &str = "halo2-ipa";
+
+/// Begins the names of the backends that a GPU serves: those over BN254.
+const GPU_BACKENDS: &str = "halo2-kzg";
 
 /// Refusals that depend on a worker's build or configuration. A proof's circuit was accepted
 /// before, so these never blame a proof.
@@ -226,6 +229,14 @@ impl<'a> Demand<'a> {
     pub(crate) fn allows(&self, view: &WorkerView) -> bool {
         let among = self.among.as_ref();
         self.fits(view) && among.is_none_or(|among| among.contains(&view.id))
+    }
+
+    /// Returns the memory that the task takes on one of the worker's GPUs, if one can prove it. Without tables, a card
+    /// holds the same columns as a processor does.
+    pub(crate) fn on_gpu(&self, view: &WorkerView) -> Option<u64> {
+        let bytes = self.memory.least;
+        let holds = |gpu: &WorkerGpu| self.k >= gpu.k_min.max(1) && bytes <= gpu.memory_bytes;
+        (self.backend.starts_with(GPU_BACKENDS) && view.gpus.iter().any(holds)).then_some(bytes)
     }
 
     /// Says whether the other tasks in the lane need at least as much as this one.

@@ -96,7 +96,9 @@ pub fn speedup(threads: u32) -> u64 {
 /// Returns the thread-milliseconds that an attempt used, as its worker reports. Its proving counts with
 /// `prove_us`, the time on one thread.
 pub(crate) fn thread_ms(timings: &Timings, prove_us: u64) -> u64 {
-    let parts = timings.iter().filter(|(stage, _)| **stage != Stage::Queue);
+    let parts = timings
+        .iter()
+        .filter(|(stage, _)| !matches!(stage, Stage::Queue | Stage::Gpu));
     let micros = parts.map(|(stage, micros)| {
         if *stage == Stage::Prove {
             prove_us

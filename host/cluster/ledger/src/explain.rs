@@ -38,6 +38,8 @@ pub struct Explanation {
     pub estimate: Estimate,
     /// The threads that the estimate assumes.
     pub threads: u32,
+    /// Whether the task's worker, or the one that it would get now, has a GPU for it.
+    pub has_gpu: bool,
     /// The time until the task starts; absent when it cannot be predicted, or the task is running.
     pub starts_in_ms: Option<Millis>,
     /// The time until the task ends; absent when it cannot be predicted, or the task has ended.
@@ -104,6 +106,15 @@ pub enum Wait {
         /// Whether the worker is reserved for this task.
         reserved: bool,
     },
+    /// Memory that other tasks are using on a worker's GPUs.
+    GpuMemory {
+        /// The worker.
+        worker: WorkerId,
+        /// The memory that the task needs.
+        needed: u64,
+        /// The free memory of its GPUs.
+        free: u64,
+    },
     /// A slot: all of them are taken.
     Slot {
         /// The total number of slots.
@@ -124,23 +135,23 @@ pub fn explain(
     backends: &PluginBackends,
 ) -> Option<Explanation> {
     let task = state.task(id)?;
-    let places = FreeWorkers::new(state, workers, &BTreeSet::new());
+    let places = FreeWorkers::new(state, workers, backends, &BTreeSet::new());
     let ahead = ahead(state, now, task);
     let demand = Demand::of(state, task, now, workers, backends);
     let wait = wait(state, now, task)
         .unwrap_or_else(|| room(state, task, &demand, &places, workers, ahead.as_ref()));
     let digest = circuit_digest(state, &task.kind);
-    let (threads, warm) = match (
+    let (threads, worker) = match (
         task.lease(),
         places.find(&demand, digest, 1, &WorkerFilter::Any),
     ) {
-        (Some(lease), _) => (lease.threads, is_warm(state, task, &lease.worker, workers)),
-        (None, Fit::Now(placed)) => (
-            placed.threads,
-            is_warm(state, task, &placed.worker, workers),
-        ),
-        (None, _) => (1, false),
+        (Some(lease), _) => (lease.threads, Some(lease.worker.clone())),
+        (None, Fit::Now(placed)) => (placed.threads, Some(placed.worker)),
+        (None, _) => (1, None),
     };
+    let warm = worker
+        .as_ref()
+        .is_some_and(|it| is_warm(state, task, it, workers));
     let estimate = Estimate {
         memory: demand.memory.with_threads(threads),
         ..state.estimate(&task.kind, threads, warm)
@@ -162,6 +173,9 @@ pub fn explain(
         queued: state.queued_count(),
         estimate,
         threads,
+        has_gpu: workers
+            .iter()
+            .any(|view| Some(&view.id) == worker.as_ref() && demand.on_gpu(view).is_some()),
         starts_in_ms,
         ends_in_ms: ends_in_ms.filter(|_| !task.is_finished()),
         deadline: task.deadline,
@@ -276,6 +290,14 @@ fn room(
             Some((needed, largest)) => Wait::LargerWorker { needed, largest },
             None => able_worker(state, task, demand, workers),
         },
+        Fit::Later if let Some((worker, needed, free)) = places.full_gpu(demand) => {
+            let worker = worker.clone();
+            Wait::GpuMemory {
+                worker,
+                needed,
+                free,
+            }
+        }
         Fit::Later if places.has_slot(demand) => match places.nearest(demand) {
             Some((worker, free)) => Wait::Memory {
                 worker: worker.clone(),
@@ -339,7 +361,7 @@ fn starts_in(
         Wait::BackOff { until, .. } if places.slots().1 > 0 => {
             return Some(until.saturating_sub(now));
         }
-        Wait::Turn | Wait::Slot { .. } | Wait::Memory { .. } => {}
+        Wait::Turn | Wait::Slot { .. } | Wait::Memory { .. } | Wait::GpuMemory { .. } => {}
         _ => return None,
     }
     let ahead = ahead.filter(|ahead| ahead.position.exact)?;

@@ -10,7 +10,7 @@ use crate::{Act, ArchiveMark, PluginSettings, REVOCATION_LEVEL, State};
 /// inside a command, or a field of the state, or that changes what a command does. The first
 /// release has 2. A new cluster has 0 until all its members have told the leader their build's
 /// level.
-pub const LEVEL: u32 = 15;
+pub const LEVEL: u32 = 16;
 
 /// The level from which an operator can finish a restore.
 pub const RESTORE_LEVEL: u32 = 13;
@@ -22,6 +22,9 @@ pub const ROOM_LEVEL: u32 = 14;
 /// The level from which erasures and webhooks are audited, a task knows its submitter, the copies of the history
 /// expire and heal together, a share gives no name, and anonymous proofs are hidden in the log of proofs.
 pub const AUDITED_LEVEL: u32 = 15;
+
+/// The level from which a task and the bill say which proofs a GPU has made.
+pub const GPU_LEVEL: u32 = 16;
 
 // === impl ArchiveMark ===
 

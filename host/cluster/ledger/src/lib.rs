@@ -39,13 +39,14 @@ mod task;
 mod tenant;
 mod trust;
 mod webhook;
+mod worker;
 
 pub use access::Role;
 pub use archive::ArchiveMark;
 pub use audit::{Act, AuditEntry};
 pub use aureole_receipts::Salt;
 pub use backlog::{Backlog, QueueDepth};
-pub use bill::{BILL_LEVEL, BillKey, BillTotals, BilledDays, DAY_MS};
+pub use bill::{BILL_LEVEL, BillKey, BillTotals, BilledDays, DAY_MS, GpuTotals};
 pub use ceiling::Ceiling;
 pub use certificate::{
     CertificateFacts, CertificateOrigin, REVOCATION_LEVEL, RevocationList, Revoked,
@@ -63,10 +64,9 @@ pub use ids::{
 };
 pub use key::KeyRecord;
 pub use label::Label;
-pub use level::{AUDITED_LEVEL, LEVEL, RESTORE_LEVEL, ROOM_LEVEL};
+pub use level::{AUDITED_LEVEL, GPU_LEVEL, LEVEL, RESTORE_LEVEL, ROOM_LEVEL};
 pub use outage::Outage;
 pub use outcome::{LogLeaf, Outcome, Refusal};
-pub use placement::{WorkerHealth, WorkerView};
 pub use plan::{PlanOptions, plan, plan_with_parked};
 pub use plugin::{PluginFacts, PluginRecord, PluginState, Visibility, compare_versions};
 pub use problem::{Problem, codes};
@@ -85,3 +85,4 @@ pub use webhook::{
     Delivery, DeliveryState, EventKind, EventSet, Failure, PendingEvent, Settlement, WebhookChange,
     WebhookRecord, WebhookStatus,
 };
+pub use worker::{WorkerGpu, WorkerHealth, WorkerView};

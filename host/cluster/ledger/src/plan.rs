@@ -77,7 +77,7 @@ pub fn plan_with_parked(
         leads_since: options.leads_since,
         workers,
         backends,
-        places: FreeWorkers::new(state, workers, parked),
+        places: FreeWorkers::new(state, workers, backends, parked),
         reservation: state.reservation(),
     };
     // The queue reads every tenant that has tasks, and a backlog mostly finds all workers busy.

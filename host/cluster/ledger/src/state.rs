@@ -153,6 +153,8 @@ pub(crate) struct Facts {
     pub(crate) halo2_keys: BTreeMap<Digest, Digest>,
     /// The plugins whose leaves hide the digests of their proofs.
     pub(crate) anonymous: std::collections::BTreeSet<Digest>,
+    /// The part of `bills` that GPUs have made.
+    pub(crate) gpu_bills: crate::bill::GpuDays,
 }
 
 /// The ledger's state: everything that was ever accepted and not forgotten.

@@ -62,6 +62,8 @@ pub enum Stage {
     Prove,
     /// The coordinator verifying the proof.
     Verify,
+    /// The time of `Prove` once more, if a GPU has made the proof.
+    Gpu,
 }
 
 /// A task and everything that happened to it.
@@ -256,6 +258,7 @@ impl Stage {
             Self::Check => "check",
             Self::Prove => "prove",
             Self::Verify => "verify",
+            Self::Gpu => "gpu",
         }
     }
 }

@@ -59,14 +59,45 @@ impl ChosenCard {
         }
     }
 
+    /// The driver's numbers for the cards among which it chooses.
+    #[must_use]
+    pub fn numbers(&self) -> Vec<usize> {
+        match &self.gpus {
+            Gpus::None => Vec::new(),
+            Gpus::Emulated => vec![0],
+            Gpus::Numbered(numbers) => numbers.clone(),
+            Gpus::All => {
+                Vec::from_iter(0..self.noted("no GPU is used", Cuda::count()).unwrap_or(0))
+            }
+        }
+    }
+
+    /// Opens the card, if one passes its test.
+    #[must_use]
+    pub fn name_and_free_bytes(&self) -> Option<(String, u64)> {
+        let card = self.opened()?;
+        // What this process's earlier proofs have left counts as free.
+        card.driver.release();
+        let free = card
+            .driver
+            .free_bytes()
+            .inspect_err(|it| self.after_fault(it));
+        Some((card.driver.name().to_owned(), free.ok()?))
+    }
+
+    fn opened(&self) -> Option<&OpenCard> {
+        if !self.is_opening.swap(true, Relaxed) {
+            let _ = self.open.set(self.find()?);
+        }
+        self.open.get()
+    }
+
     /// The first card that passes its test. Processes begin at different cards, so that they spread over them.
     fn find(&self) -> Option<OpenCard> {
-        let mut numbers = match &self.gpus {
-            Gpus::None => return None,
-            Gpus::Emulated => return Some(OpenCard::new(&Emulated)),
-            Gpus::Numbered(numbers) => numbers.clone(),
-            Gpus::All => Vec::from_iter(0..self.noted("no GPU is used", Cuda::count())?),
-        };
+        if self.gpus == Gpus::Emulated {
+            return Some(OpenCard::new(&Emulated));
+        }
+        let mut numbers = self.numbers();
         let first = (std::process::id() as usize).checked_rem(numbers.len())?;
         numbers.rotate_left(first);
         numbers.into_iter().find_map(|number| {
@@ -84,6 +115,13 @@ impl ChosenCard {
     }
 }
 
+impl Default for ChosenCard {
+    /// Any of the machine's cards, for the circuits that gain from one.
+    fn default() -> Self {
+        Self::new(Gpus::All, Gpus::K_MIN)
+    }
+}
+
 impl OpenCard {
     fn new(driver: &'static dyn Driver) -> Self {
         let arithmetic = Gpu::arithmetic(driver);
@@ -96,17 +134,8 @@ impl Card for ChosenCard {
         if k < self.k_min || self.has_failed.load(Relaxed) {
             return None;
         }
-        if !self.is_opening.swap(true, Relaxed) {
-            let _ = self.open.set(self.find()?);
-        }
-        let card = self.open.get()?;
-        // What this process's earlier proofs have left counts as free.
-        card.driver.release();
-        let free = card
-            .driver
-            .free_bytes()
-            .inspect_err(|it| self.after_fault(it));
-        Some((card.arithmetic, free.ok()? / TABLES_PART))
+        let (_, free) = self.name_and_free_bytes()?;
+        Some((self.opened()?.arithmetic, free / TABLES_PART))
     }
 
     fn after_fault(&self, fault: &Fault) {

@@ -17,6 +17,7 @@ mod ntt;
 mod program;
 mod self_test;
 
+pub use aureole_backend::Gpus;
 pub use aureole_kernels::device::Fault;
 pub use card::ChosenCard;
 pub use cuda::{Cuda, ptx};

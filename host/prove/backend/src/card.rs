@@ -1,22 +1,6 @@
-//! A GPU that a backend may prove on, and the settings that choose it.
+//! The setting that chooses the GPUs on which a backend may prove.
 
-use std::fmt;
-
-use aureole_kernels::{Arithmetic, device::Fault};
 use serde::{Deserialize, Serialize};
-
-/// A GPU, as a backend sees it. A backend whose curve it does not serve never asks for it.
-pub trait Card: fmt::Debug + Send + Sync {
-    /// Its arithmetic, and the bytes that a new key's tables may take. `None` leaves a circuit of 2^k rows to the
-    /// processor.
-    fn offer(&self, k: u32) -> Option<(Arithmetic, u64)>;
-
-    /// Hears of a fault, after the backend has dropped its keys on the card.
-    fn after_fault(&self, fault: &Fault);
-
-    /// What has gone wrong since the last call, for the operator's log.
-    fn take_problems(&self) -> Vec<String>;
-}
 
 /// The GPUs that may prove.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

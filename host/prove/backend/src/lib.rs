@@ -23,9 +23,10 @@ mod sieve;
 pub mod values;
 mod verdict;
 
+pub use aureole_kernels::device::Card;
 pub use backend::{Backend, WarmKeys};
 pub use cache::KeyCache;
-pub use card::{Card, Gpus};
+pub use card::Gpus;
 pub use contract::{Contract, ContractCost};
 pub use cost::{Cost, Estimate};
 pub use error::Error;

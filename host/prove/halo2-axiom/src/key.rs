@@ -105,6 +105,7 @@ pub(crate) fn borrow<'a, 'params, C: CurveAffine>(
     circuit: &CheckedCircuit,
     params: &impl ParamsProver<'params, C>,
     polynomials: KeyPolynomials<'a, Fr>,
+    arithmetic: Arithmetic,
 ) -> Result<BorrowedKey<'a, Shplonk>, Error> {
     let (rows, points) = (circuit.shape().rows as usize, points(params)?);
     // `ParamsKZG::from_parts` takes longer lists too, of which stock uses the first points.
@@ -114,7 +115,7 @@ pub(crate) fn borrow<'a, 'params, C: CurveAffine>(
             "the parameters have another k than the proving key; pass those that `keygen_pk` got",
         ));
     }
-    let generators = Generators::new(Arithmetic::fastest(), &lists.0[..rows], &lists.1[..rows]);
+    let generators = Generators::new(arithmetic, &lists.0[..rows], &lists.1[..rows]);
     drop(points);
     Shplonk::borrowed_key(circuit, Arc::new(generators), polynomials).ok_or_else(|| {
         invalid("the proving key's columns are not those of its circuit; make the key again")

@@ -7,6 +7,7 @@
 //! - [`plonk::keygen_vk`], [`plonk::keygen_vk_custom`], [`plonk::keygen_pk`] and [`plonk::keygen_pk2`] make stock's
 //!   keys, byte for byte.
 //! - [`setup`] makes the parameters of stock's `ParamsKZG::setup`.
+//! - [`use_gpu`] moves large proofs to a GPU.
 //!
 //! `examples/square.rs` is a whole program.
 
@@ -27,7 +28,7 @@ mod witness;
 use aureole_ir as ir;
 pub use aureole_openings::library::Prover;
 pub use halo2_axiom::*;
-pub use library::{prover, setup};
+pub use library::{prover, setup, use_gpu};
 
 /// Stock's module, with our prover and our key generation.
 pub mod plonk {

@@ -1,7 +1,12 @@
 //! The library's calls, with stock's signatures. Each hands to stock what our code does not take.
 
-use std::{hash::Hash, io};
+use std::{
+    hash::Hash,
+    io,
+    sync::{Arc, PoisonError},
+};
 
+use aureole_kernels::device::Card;
 use halo2_axiom::{
     arithmetic::{CurveAffine, Field as _},
     halo2curves::{
@@ -18,6 +23,13 @@ use halo2_axiom::{
 use rand_core::RngCore;
 
 use super::{Prover, key, keygen, prove};
+
+/// Makes this process's later proofs on a GPU, such as `aureole_gpu::ChosenCard::default()`.
+///
+/// Small circuits stay on the processor. So does every proof if the machine has no card, or after the card has failed.
+pub fn use_gpu(card: impl Card + 'static) {
+    *prove::CARD.write().unwrap_or_else(PoisonError::into_inner) = Some(Arc::new(card));
+}
 
 /// Makes the parameters that stock's `ParamsKZG::<Bn256>::setup` makes with this `rng`.
 ///

@@ -4,11 +4,14 @@ use std::{
     any::Any,
     marker::PhantomData,
     mem,
-    sync::atomic::{AtomicBool, Ordering::Relaxed},
+    sync::{
+        Arc, PoisonError, RwLock,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
 };
 
 use aureole_ir::{CheckedCircuit, Phases};
-use aureole_kernels::{Arithmetic, Field as _, Wiped};
+use aureole_kernels::{Arithmetic, Bn254, Column, Field as _, Wiped, device::Card};
 use aureole_openings::{Shplonk, library::Prover};
 use aureole_plonk::CommitPhase;
 use halo2_axiom::{
@@ -25,6 +28,9 @@ use super::{
     key,
     witness::{EndPhase, Witness},
 };
+
+/// The GPU that the program has chosen.
+pub(crate) static CARD: RwLock<Option<Arc<dyn Card>>> = RwLock::new(None);
 
 /// As stock's `create_proof`.
 pub(crate) fn proof<Scheme, P, E, C>(
@@ -202,22 +208,58 @@ fn prove<Scheme: CommitmentScheme, E: EncodedChallenge<Scheme::Curve>>(
 ) -> Result<(), Error> {
     let pk = cast::<ProvingKey<G1Affine>>(pk);
     let polynomials = key::polynomials(pk);
-    let key = key::borrow(circuit, params, &polynomials)?;
-    transcript.common_scalar(*cast(&pk.get_vk().transcript_repr()))?;
+    let (hash, card) = (
+        pk.get_vk().transcript_repr(),
+        CARD.read().unwrap_or_else(PoisonError::into_inner).clone(),
+    );
+    let offer = card
+        .as_deref()
+        .and_then(|card| Some((card, card.offer(circuit.shape().k)?.0)));
 
     // The prover's errors cannot carry the circuit's, so that one waits here.
     let mut failure = None;
-    let proved = Shplonk::prove_borrowed(
-        &key,
-        public,
-        &mut |commit| {
-            synthesis(commit).map_err(|error| {
-                failure = Some(error);
-                aureole_plonk::Error::NoSecondPhase
-            })
-        },
+    // The advice, for a second attempt. Only a circuit with a second phase runs again.
+    let mut kept: Option<Vec<Vec<Column<Fr>>>> = None;
+    let mut attempt = |arithmetic,
+                       transcript: &mut dyn aureole_plonk::Transcript<Bn254>,
+                       randomness: &mut dyn aureole_plonk::Randomness| {
+        let mut fail = |error| {
+            failure = Some(error);
+            aureole_plonk::Error::NoSecondPhase
+        };
+        let key = key::borrow(circuit, params, &polynomials, arithmetic).map_err(&mut fail)?;
+        transcript.common_scalar(hash)?;
+        let mut synthesis = |commit: CommitPhase<'_, Fr>| match kept.take() {
+            Some(advice) if !circuit.circuit().phases().has_second() => commit(advice).map(drop),
+            _ if arithmetic.is_on_device::<Fr>() => {
+                synthesis(&mut |advice| commit(copied(kept.insert(advice), arithmetic)))
+                    .map_err(&mut fail)
+            }
+            _ => synthesis(commit).map_err(&mut fail),
+        };
+        Shplonk::prove_borrowed(&key, public, &mut synthesis, transcript, randomness)
+    };
+    let (transcript, randomness) = (
         &mut Transcript(transcript, PhantomData),
         &mut Randomness(rng),
     );
+    let proved = match offer {
+        Some(offer) => {
+            aureole_plonk::on_card_or_processor(offer, transcript, randomness, &mut attempt)
+        }
+        None => attempt(Arithmetic::fastest(), transcript, randomness),
+    };
+    for problem in card.iter().flat_map(|card| card.take_problems()) {
+        tracing::warn!(target: "aureole", %problem, "create_proof has trouble with a GPU");
+    }
     proved.map_err(|error| failure.unwrap_or_else(|| stock_error(error)))
+}
+
+fn copied(advice: &[Vec<Column<Fr>>], arithmetic: Arithmetic) -> Vec<Vec<Column<Fr>>> {
+    let copy =
+        |column: &Column<Fr>| Column::from_elements(arithmetic, column.rows(), &column.elements());
+    advice
+        .iter()
+        .map(|columns| aureole_kernels::jobs::map(columns, copy))
+        .collect()
 }

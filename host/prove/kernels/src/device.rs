@@ -1,6 +1,6 @@
 //! What a device, such as a GPU, must do to compute a whole proof in its own memory.
 //!
-//! A device is one more [`Arithmetic`](crate::Arithmetic). Columns, domains, programs and bases that are made with it
+//! A device is one more [`Arithmetic`]. Columns, domains, programs and bases that are made with it
 //! call it in place of the processor's kernels. It serves one curve. Elements cross this interface in Montgomery form.
 
 use std::{
@@ -10,7 +10,20 @@ use std::{
     panic::{AssertUnwindSafe, RefUnwindSafe, catch_unwind, resume_unwind},
 };
 
-use crate::Integer;
+use crate::{Arithmetic, Integer};
+
+/// A GPU, as a prover sees it. A prover whose curve it does not serve never asks for it.
+pub trait Card: fmt::Debug + Send + Sync {
+    /// Its arithmetic, and the bytes that a new key's tables may take. `None` leaves a circuit of 2^k rows to the
+    /// processor.
+    fn offer(&self, k: u32) -> Option<(Arithmetic, u64)>;
+
+    /// Hears of a fault, after the prover has dropped its keys on the card.
+    fn after_fault(&self, fault: &Fault);
+
+    /// What has gone wrong since the last call, for the operator's log.
+    fn take_problems(&self) -> Vec<String>;
+}
 
 /// The operations of a device. They take effect in the order of the calls, from whichever thread.
 ///

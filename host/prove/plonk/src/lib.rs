@@ -19,6 +19,7 @@ mod parts;
 mod permutation;
 mod prove;
 mod quotient;
+mod repeat;
 mod scheme;
 mod selectors;
 mod slots;
@@ -33,6 +34,7 @@ pub use generators::{Committer, Generators};
 pub use key::{BorrowedKey, KeyCommitments, KeyPolynomials, KeyStore, ProvingKey};
 pub use openings::{PointSet, Polynomial};
 pub use prove::{CommitPhase, SecondPhase, Synthesis};
+pub use repeat::{Attempt, on_card_or_processor};
 #[cfg(feature = "os-random")]
 pub use scheme::OsRandomness;
 pub use scheme::{Mask, Point, Prover, Randomness, Scalar, Scheme, Transcript};

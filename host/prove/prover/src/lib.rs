@@ -10,6 +10,7 @@
 //!      └─────▶ check ─────┘
 //! ```
 
+mod gpus;
 mod registry;
 
 pub use aureole_backend::{
@@ -30,6 +31,7 @@ pub use aureole_ipa::{
 };
 #[cfg(feature = "midnight")]
 pub use aureole_midnight as midnight;
+pub use gpus::{TestedGpu, test_gpus};
 pub use registry::{
     BACKENDS, Backends, CeremonyFile, Setup, USES_CEREMONY, ceremony_files, crates,
 };

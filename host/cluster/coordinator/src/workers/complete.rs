@@ -71,6 +71,8 @@ pub(super) struct Reported {
     pub(super) peak_memory_bytes: Option<u64>,
     /// The proof is by Aureole's own prover, and the worker can make another with stock halo2.
     pub(super) own_prover: bool,
+    /// A GPU has made the proof, by the worker's word.
+    pub(super) on_gpu: bool,
     /// The processor time that the worker claims.
     pub(super) processor_ms: Option<u64>,
 }
@@ -217,14 +219,16 @@ impl Inner {
         self.weigh(reported.attempt.task, &reported.completion)
             .await?;
         let billed = self.billable(&reported.worker, reported.attempt, reported.processor_ms);
+        let on_gpu = self.time_on_gpu(&reported);
         let Reported {
             worker,
             attempt: AttemptRef { task, attempt },
-            timings,
+            mut timings,
             completion,
             peak_memory_bytes,
             ..
         } = reported;
+        timings.extend(on_gpu.map(|micros| (Stage::Gpu, micros)));
         let now = self.consensus.now();
         let complete = CompleteTask {
             task,

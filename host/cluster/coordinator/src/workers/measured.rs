@@ -1,12 +1,31 @@
-//! Bounds the processor time that a worker reports.
+//! Bounds the times that a worker reports for the bill.
 
-use aureole_ledger::{AttemptRef, BILL_LEVEL, WorkerId};
+use aureole_ledger::{AttemptRef, BILL_LEVEL, Completion, GPU_LEVEL, Stage, WorkerId};
 
+use super::complete::Reported;
 use crate::inner::Inner;
 
 // === impl Inner ===
 
 impl Inner {
+    /// Returns the microseconds that a proof took on a GPU, but at most those since its lease began. `None` for other
+    /// results, and while some members run a build that would stop at this stage.
+    pub(super) fn time_on_gpu(&self, reported: &Reported) -> Option<u64> {
+        let is_from_gpu =
+            reported.on_gpu && matches!(reported.completion, Completion::Proved { .. });
+        let claimed = reported
+            .timings
+            .get(&Stage::Prove)
+            .filter(|_| is_from_gpu)?;
+        let AttemptRef { task, attempt } = reported.attempt;
+        let leased_at = self.consensus.read(|state| {
+            let lease = state.task(&task)?.lease_of(attempt)?;
+            (state.level() >= GPU_LEVEL).then_some(lease.leased_at)
+        })?;
+        let lasted_ms = self.consensus.now().saturating_sub(leased_at);
+        Some(lasted_ms.saturating_mul(1000).min(*claimed))
+    }
+
     /// Returns the processor time to bill for an attempt: what its worker claims, but at most what the
     /// worker's cores can have done since the lease began. `None` while some members run an earlier
     /// build, which would stop at a command with the time.

@@ -112,6 +112,7 @@ fn workers_in_quarantine_or_about_to_leave_take_no_tasks() {
             quarantined_at,
         },
         k_max: 14,
+        gpus: Vec::new(),
         version: String::new(),
         set_aside: None,
     };

@@ -7,15 +7,16 @@
 //! tasks queue, several proofs with one thread each finish sooner.
 
 mod errors;
+mod proving;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use aureole_ir::{Annotations, CheckedCircuit, Circuit, FieldElement, Phases, Witness};
+use aureole_ir::{Annotations, CheckedCircuit, Circuit};
 use aureole_prover::{
-    Backend, Backends, Checker, CircuitReport, Cost, JobWitness, KeyDigest, Proof, ProofJob,
-    StoredKey, check, circuit_limits, explain, key_cells,
+    Backend, Backends, Checker, CircuitReport, Cost, KeyDigest, StoredKey, check, circuit_limits,
+    explain, key_cells,
 };
 use aureole_store::Digest;
 use rayon::ThreadPool;
@@ -27,12 +28,12 @@ use super::loaded::{Loaded, PartialCircuit};
 use super::lru::BoundedCache;
 use super::pools::{thread_pool, with_share_of_cores};
 use super::process::{Connection, forget_peak, peak_bytes, wipe_witness};
-use super::witness::{both_phases, judge, receive, receive_all, unsatisfied_reply};
+use super::witness::{judge, receive, receive_all};
 use super::{Service, foreign, micros, plain, take};
 use crate::frame::Blobs;
-use crate::lent::ReceivedBytes;
+use crate::gpus::GpuSettings;
 use crate::limits::{LOADED_CIRCUITS_BYTES, LOADED_CIRCUITS_MAX, VERIFIER_CIRCUITS_PART};
-use crate::message::{CircuitLimits, Key, Prepared, Reply, Request, Size, Stage, Usage};
+use crate::message::{CircuitLimits, Key, Prepared, Reply, Request, Size, Usage};
 use crate::problem::{Problem, clean_problem};
 use crate::together;
 
@@ -59,6 +60,7 @@ pub(super) struct Settings {
     pub(super) shared_key_bytes: u64,
     pub(super) verifies_only: bool,
     pub(super) prepares_next: bool,
+    pub(super) gpus: Option<Box<GpuSettings>>,
 }
 
 /// The prover's activity when an error occurred.
@@ -238,6 +240,10 @@ impl Prover {
                     .map_err(|error| refusal(&error, ProverStep::Keygen))?;
                 Ok(plain(Reply::Done))
             }
+            Request::TestGpus if let Some(settings) = &self.settings.gpus => {
+                let (passed, problems) = aureole_prover::test_gpus(&settings.gpus, settings.k_min);
+                Ok(plain(Reply::Gpus { passed, problems }))
+            }
             _ => Ok(foreign()),
         }
     }
@@ -404,93 +410,6 @@ impl Prover {
             memory_bytes: cost.memory.whole_bytes(),
             work: cost.work,
         }))))
-    }
-
-    fn prove(
-        &self,
-        circuit: &Loaded,
-        witnesses: &mut [Witness<ReceivedBytes>],
-        stock: bool,
-        parent: &mut Connection,
-    ) -> Result<(Reply, Blobs), Reply> {
-        parent.notify(&Reply::Stage(Stage::Check));
-        let public_inputs = witnesses
-            .iter()
-            .flat_map(|witness| &witness.public_inputs)
-            .copied()
-            .collect();
-        let (proof, checked) = if let [first] = &*witnesses
-            && circuit.circuit().phases() != Phases::ONE
-        {
-            self.prove_in_phases(circuit, first, stock, parent)?
-        } else {
-            let start = Instant::now();
-            for witness in &*witnesses {
-                let checked = circuit.checker.check(circuit, witness, None);
-                checked.map_err(unsatisfied_reply)?;
-            }
-            let checked = start.elapsed();
-            parent.notify(&Reply::Stage(Stage::Prove));
-            // The backend drops each witness, which wipes its bytes, as soon as it has read the values.
-            let mut job = ProofJob::new(
-                witnesses
-                    .iter_mut()
-                    .map(std::mem::take)
-                    .map(JobWitness::owned),
-            );
-            job.stock = stock;
-            let proof = self.backend(circuit)?.create_proof(circuit, job);
-            (
-                proof.map_err(|error| refusal(&error, ProverStep::Proof))?,
-                checked,
-            )
-        };
-        let reply = Reply::Proved {
-            check_micros: micros(checked),
-            keygen_micros: micros(proof.timings.keys),
-            prove_micros: micros(proof.timings.values.saturating_add(proof.timings.prove)),
-            is_from_gpu: !stock && self.backend(circuit)?.is_on_card(circuit),
-        };
-        Ok((reply, vec![proof.bytes, public_inputs]))
-    }
-
-    /// Proves a circuit with challenges. Its witness is complete only in the middle of the proof, and is checked
-    /// there. Returns the time for the second phase and the check as well.
-    fn prove_in_phases(
-        &self,
-        circuit: &Loaded,
-        first: &Witness<ReceivedBytes>,
-        stock: bool,
-        parent: &mut Connection,
-    ) -> Result<(Proof, Duration), Reply> {
-        let (checker, mut checked) = (&circuit.checker, Ok(Duration::ZERO));
-        let second = |drawn: &[FieldElement]| {
-            let start = Instant::now();
-            let mut whole = None;
-            let judged = if circuit.circuit().phases().has_second() {
-                both_phases(circuit, first, drawn, parent).and_then(|joined| {
-                    let checked = checker.check(circuit, whole.insert(joined), Some(drawn));
-                    checked.map_err(unsatisfied_reply)
-                })
-            } else {
-                let checked = checker.check(circuit, first, Some(drawn));
-                checked.map_err(unsatisfied_reply)
-            };
-            checked = judged.map(|()| start.elapsed());
-            if checked.is_err() {
-                whole.iter_mut().for_each(wipe_witness);
-                return None;
-            }
-            parent.notify(&Reply::Stage(Stage::Prove));
-            Some(whole.unwrap_or_default())
-        };
-        let mut job = ProofJob::new([JobWitness::borrowed(first)]);
-        (job.second, job.stock) = (Box::new(second), stock);
-        let proof = self.backend(circuit)?.create_proof(circuit, job);
-        let checked = checked?;
-        let mut proof = proof.map_err(|error| refusal(&error, ProverStep::Proof))?;
-        proof.timings.prove = proof.timings.prove.saturating_sub(checked);
-        Ok((proof, checked))
     }
 
     fn contract(&self, circuit: &Loaded) -> Result<(Reply, Blobs), Reply> {

@@ -210,7 +210,7 @@ export const show = async (context) => {
       ["Circuit", task.circuit && copyable("the circuit's id", link(task.circuit, `circuits/${task.circuit}`))],
       ["Tenant", task.tenant], ["Priority", task.priority], ["Submitted", when(task.submitted_at)],
       ["Deadline", task.deadline && when(task.deadline)], ["Ended", task.finished_at && when(task.finished_at)],
-      ["Labels", task.labels && labels(task)]));
+      ["Proved on", task.device && (task.device === "gpu" ? "a GPU" : "the processor")], ["Labels", task.labels && labels(task)]));
     put(answer, revocation(revoked, "This proof is not valid."), task.state === "failed" && task.error && failureSection(task, context),
       task.erased_at && h("p", { id: "erased" }, "This task's proof, public inputs and labels were erased: ", when(task.erased_at), "."),
       task.proof && proved(task, sources, context, revoked));

@@ -2,7 +2,7 @@
 
 import { get, health, remove } from "../api.js";
 import { h, put } from "../dom.js";
-import { number, when } from "../format.js";
+import { bytes, number, when } from "../format.js";
 import { ask, badge, button, facts, heading, healthChecks, section, table } from "../ui.js";
 
 const REFRESH = 3_000;
@@ -49,6 +49,7 @@ const workerList = (workers, context, again) => table("All workers", [
   ["Largest k", (worker) => number(worker.k_max), "right"],
   ["Slots", (worker) => number(worker.slots), "right"],
   ["Cores", (worker) => number(worker.cores), "right"],
+  ["GPUs", (worker) => worker.gpus?.map((gpu) => `${gpu.name} (${bytes(gpu.memory_bytes)})`).join(", ") ?? "–"],
   ["Tasks", (worker) => number(worker.leases), "right"],
   ["Warm circuits", (worker) => number(worker.warm), "right"],
   ["Invalid proofs", (worker) => number(worker.invalid_proofs), "right"],

@@ -312,7 +312,10 @@ impl CompleteTask {
         }
         measured.count(&self.timings, prove_us, self.peak_memory_bytes);
         let prove_us = measured.prove_us;
-        state.facts_mut().pace.count(work, prove_us);
+        // The pace predicts other circuits, which a processor may have to prove.
+        if !self.timings.contains_key(&Stage::Gpu) {
+            state.facts_mut().pace.count(work, prove_us);
+        }
     }
 }
 

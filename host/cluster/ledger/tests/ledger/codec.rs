@@ -265,27 +265,27 @@ fn has_variants<T: DeserializeOwned>(by_level: [usize; LEVELS]) {
 #[test]
 fn the_number_of_enum_variants_is_pinned_for_each_level() {
     has_variants::<Command>([
-        34, 36, 36, 37, 38, 40, 41, 43, 44, 46, 49, 49, 50, 53, 57, 61,
+        34, 36, 36, 37, 38, 40, 41, 43, 44, 46, 49, 49, 50, 53, 57, 61, 61,
     ]);
     has_variants::<Act>([
-        12, 13, 13, 13, 13, 13, 13, 13, 13, 13, 14, 14, 15, 17, 17, 21,
+        12, 13, 13, 13, 13, 13, 13, 13, 13, 13, 14, 14, 15, 17, 17, 21, 21,
     ]);
     has_variants::<Completion>([3; LEVELS]);
     has_variants::<Expiry>([3; LEVELS]);
     has_variants::<Failure>([9; LEVELS]);
     has_variants::<Role>([4; LEVELS]);
     has_variants::<Settlement>([2; LEVELS]);
-    has_variants::<Stage>([8; LEVELS]);
+    has_variants::<Stage>(std::array::from_fn(|level| if level < 16 { 8 } else { 9 }));
     has_variants::<Visibility>([3; LEVELS]);
-    has_variants::<WebhookChange>([0, 0, 0, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3]);
-    has_variants::<SharedService>([0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 2, 2, 2, 2, 2]);
-    has_variants::<aureole_ledger::Naming>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3, 3, 3, 3]);
-    has_variants::<aureole_ledger::Revoked>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 2]);
+    has_variants::<WebhookChange>([0, 0, 0, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3]);
+    has_variants::<SharedService>([0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 2, 2, 2, 2, 2, 2]);
+    has_variants::<aureole_ledger::Naming>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3, 3, 3, 3, 3]);
+    has_variants::<aureole_ledger::Revoked>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 2, 2]);
     has_variants::<aureole_ledger::CertificateOrigin>([
-        0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3, 3,
+        0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3, 3, 3,
     ]);
     has_variants::<aureole_ledger::commands::AuditedChange>([
-        0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 4,
+        0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 4, 4,
     ]);
     // Bits of a webhook's set.
     has_variants::<EventKind>([3; LEVELS]);

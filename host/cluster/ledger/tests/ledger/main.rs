@@ -21,6 +21,7 @@ mod codec;
 mod deadlines;
 mod explain;
 mod failed_work;
+mod gpus;
 mod ids;
 mod invariants;
 mod kit;

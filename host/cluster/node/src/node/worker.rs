@@ -99,7 +99,7 @@ pub(super) async fn start(
         hang_timeout: config.limits.hang_timeout(),
     };
     let sandboxes = Sandboxes::new(sandboxes, blobs.clone())?;
-    let provers = Provers::new(provers, blobs.clone());
+    let provers = Provers::with_tested_gpus(provers, blobs.clone()).await;
     if let Some(remote) = &remote {
         provers.share_files(Arc::clone(remote), worker.id.clone());
     }

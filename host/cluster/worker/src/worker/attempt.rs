@@ -111,6 +111,7 @@ async fn inspect(
     }
     timings.push((Stage::Inspect, inspect_time));
     Ok(FinishedAttempt {
+        on_gpu: false,
         result: complete_request::Result::PluginInspected(result),
         timings,
         peak_bytes,
@@ -149,6 +150,7 @@ async fn prepare(
     let making = making.instrument(spans::stage(&attempt, Stage::Keygen));
     let (prepared, keygen, peak_bytes) = making.await?;
     Ok(FinishedAttempt {
+        on_gpu: false,
         result: complete_request::Result::CircuitPrepared(prepared),
         timings: vec![(Stage::Inspect, took), (Stage::Keygen, keygen)],
         peak_bytes,
@@ -283,6 +285,7 @@ async fn prove(
         public_inputs: public_inputs.as_bytes().to_vec(),
     };
     Ok(FinishedAttempt {
+        on_gpu: proved.is_from_gpu,
         result: complete_request::Result::Proved(result),
         timings: vec![
             (Stage::Witness, witness),

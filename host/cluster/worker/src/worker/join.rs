@@ -202,7 +202,13 @@ pub(super) async fn tell_end(context: &Context) {
 fn join_request(context: &Context) -> v1::JoinRequest {
     let config = &context.config;
     let running = context.running.keys();
+    let gpus = context.provers.gpus().iter().map(|gpu| v1::WorkerGpu {
+        name: gpu.name.clone(),
+        memory_bytes: gpu.memory_bytes,
+        k_min: gpu.k_min,
+    });
     v1::JoinRequest {
+        gpus: gpus.collect(),
         worker_id: config.id.clone(),
         cores: config.cores,
         memory_bytes: config.memory_bytes,

@@ -40,6 +40,8 @@ pub(super) struct FinishedAttempt {
     pub(super) threads: u32,
     /// The factor by which the leader may take longer for it than for a small circuit's result.
     pub(super) patience: u32,
+    /// Whether a GPU has made its proof.
+    pub(super) on_gpu: bool,
 }
 
 /// Reports to the coordinators for all attempts.
@@ -157,6 +159,7 @@ impl Reporter {
             peak_memory_bytes: done.peak_bytes,
             threads: done.threads,
             own_prover,
+            on_gpu: done.on_gpu,
             processor_ms: Some(processor_ms),
         };
         let answer = self

@@ -16,7 +16,7 @@ use crate::circuits::Case;
 
 /// The emulated device with a limit on its memory, a call that fails, or a kernel that does nothing.
 #[derive(Debug, Default)]
-struct Unreliable {
+pub(crate) struct Unreliable {
     bytes_max: Option<usize>,
     has_no_room_for_tables: bool,
     /// Counted from one, among allocations and launches.
@@ -29,6 +29,18 @@ struct Unreliable {
 }
 
 impl Unreliable {
+    /// A device whose call with this number fails. None has the number 0.
+    pub(crate) fn failing_at(failing_call: usize) -> &'static Self {
+        Box::leak(Box::new(Self {
+            failing_call,
+            ..Self::default()
+        }))
+    }
+
+    pub(crate) fn calls(&self) -> usize {
+        self.calls.load(Relaxed)
+    }
+
     fn call(&self, fault: Fault) -> Result<(), Fault> {
         match self.calls.fetch_add(1, Relaxed) + 1 == self.failing_call {
             true => Err(fault),

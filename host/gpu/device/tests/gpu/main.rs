@@ -12,3 +12,4 @@ mod circuits;
 mod faults;
 mod interpreter;
 mod kernels;
+mod library;
