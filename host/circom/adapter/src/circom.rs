@@ -32,6 +32,9 @@ unsafe extern "C" {
 const ASSERT_FAILED: u32 = 4;
 const STACK_FULL: u32 = 5;
 const INDEX_OUT_OF_BOUNDS: u32 = 7;
+/// circom 2.3 reports these two with `--sanity_check 3`.
+const DIVISION_BY_ZERO: u32 = 8;
+const INDEX_TOO_LARGE: u32 = 9;
 
 /// What circom's code has reported during this call.
 #[derive(Default)]
@@ -78,6 +81,8 @@ pub(crate) fn run(tables: &Tables, inputs: &[Input], values: &[Element]) -> Resu
         None => return Ok(()),
         Some(ASSERT_FAILED) => "an `assert` or a `===` fails".to_owned(),
         Some(INDEX_OUT_OF_BOUNDS) => "an index is outside its array".to_owned(),
+        Some(DIVISION_BY_ZERO) => "a number is divided by zero".to_owned(),
+        Some(INDEX_TOO_LARGE) => "an index has more than 32 bits".to_owned(),
         Some(code) => format!("circom's witness module fails with code {code}"),
     };
     Err(format!("{failure}: {}", reports.places.join("; ")))
@@ -181,3 +186,7 @@ extern "C" fn show_shared_memory() {
     let number = U256::from_le_bytes(read(shared_address()));
     REPORTS.with_borrow_mut(|reports| reports.log_line.push(number.to_string()));
 }
+
+/// Every module of circom 2.2.0 imports this, and none calls it.
+#[unsafe(export_name = "runtime.printDebug")]
+extern "C" fn print_debug(_: u32) {}

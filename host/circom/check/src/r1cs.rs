@@ -51,8 +51,11 @@ pub enum R1csError {
     )]
     Cut,
     /// Another field.
-    #[error("is over another prime than `bn128`: compile the circuit without `--prime`")]
-    OtherPrime,
+    #[error(
+        "is over {0}, and Aureole proves only over `bn128`: compile with `--prime bn128`. Hashes and curves differ \
+         between primes, so compute your inputs over `bn128` too"
+    )]
+    OtherPrime(&'static str),
     /// Their constraints are not in the file, so a proof would not cover them.
     #[error(
         "uses custom templates, whose constraints are not in an R1CS: replace each `template custom` by a template with constraints"
@@ -60,7 +63,7 @@ pub enum R1csError {
     CustomTemplates,
     /// It could hold constraints.
     #[error(
-        "has section {0}, which this release does not know: compile the circuit with circom 2.1 or 2.2"
+        "has section {0}, which this release does not know: compile the circuit with circom 2.1 to 2.3"
     )]
     UnknownSection(u32),
     /// It contradicts itself.
@@ -80,8 +83,9 @@ impl R1cs {
         let [header, body, labels] = sections(&bytes)?;
         let mut header = Reader(&bytes[header]);
         let prime_bytes = header.number()?;
-        if header.take(prime_bytes.into())? != Field::Bn254Scalar.modulus() {
-            return Err(R1csError::OtherPrime);
+        let prime = header.take(prime_bytes.into())?;
+        if prime != Field::Bn254Scalar.modulus() {
+            return Err(R1csError::OtherPrime(prime_name(prime)));
         }
         let wires = header.number()?;
         let outputs = header.number()?;
@@ -173,6 +177,20 @@ fn sections(bytes: &[u8]) -> Result<[Range<usize>; 3], R1csError> {
     match found {
         [Some(header), Some(body), Some(labels)] => Ok([header, body, labels]),
         _ => Err(damaged("it lacks its header, constraints or labels")),
+    }
+}
+
+/// The name that circom's `--prime` has for a prime. Its lowest 64 bits tell them apart.
+fn prime_name(prime: &[u8]) -> &'static str {
+    match (prime.len(), prime.first_chunk().map(|low| u64::from_le_bytes(*low))) {
+        (32, Some(0xffff_ffff_0000_0001)) => "`bls12381`, the default since circom 2.3",
+        (32, Some(0x0a11_8000_0000_0001)) => "`bls12377`",
+        (32, Some(0x3c20_8c16_d87c_fd47)) => "`grumpkin`",
+        (32, Some(0x992d_30ed_0000_0001)) => "`pallas`",
+        (32, Some(0x8c46_eb21_0000_0001)) => "`vesta`",
+        (32, Some(u64::MAX)) => "`secq256r1`",
+        (8, Some(0xffff_ffff_0000_0001)) => "`goldilocks`",
+        _ => "an unknown prime",
     }
 }
 

@@ -44,9 +44,9 @@ pub enum ModuleError {
     /// It is not valid WebAssembly, or has an instruction that circom does not write.
     #[error("is damaged, or is no witness module of circom 2 ({0}): make it with `circom --wasm`")]
     Invalid(#[from] wasmparser::BinaryReaderError),
-    /// It has a part that circom 2.1 and 2.2 do not write.
+    /// It has a part that circom 2.1 to 2.3 do not write.
     #[error(
-        "has {0}, which this release does not know: compile the circuit with circom 2.1 or 2.2"
+        "has {0}, which this release does not know: compile the circuit with circom 2.1 to 2.3"
     )]
     Unknown(String),
     /// It does not fit the R1CS or the signals.

@@ -50,6 +50,9 @@ struct Circom {
     /// Folder in which circom looks for included files; may be repeated
     #[arg(short = 'l', long = "library", value_name = "DIR")]
     libraries: Vec<PathBuf>,
+    /// The prime for which circom compiles a .circom file [default: the compiler's own]
+    #[arg(long, value_name = "NAME")]
+    prime: Option<String>,
     /// The plugin's name [default: that of the file]
     #[arg(long, value_name = "NAME")]
     name: Option<String>,

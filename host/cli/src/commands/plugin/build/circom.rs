@@ -55,7 +55,7 @@ pub(super) async fn build(
 
     let compiled = tempfile::tempdir().context("could not create a temporary folder")?;
     let files = if path.extension().is_some_and(|ending| ending == "circom") {
-        compile(path, &options.libraries, compiled.path())?;
+        compile(path, options, compiled.path())?;
         Files::beside(
             &compiled.path().join(format!("{stem}.r1cs")),
             &stem,
@@ -63,8 +63,8 @@ pub(super) async fn build(
         )
     } else {
         ensure!(
-            options.libraries.is_empty(),
-            "-l is for a .circom file, and {} is compiled",
+            options.libraries.is_empty() && options.prime.is_none(),
+            "-l and --prime are for a .circom file, and {} is compiled",
             path.display()
         );
         Files::beside(path, &stem, options)
@@ -223,14 +223,16 @@ fn public_names(given: &[String]) -> anyhow::Result<BTreeMap<String, String>> {
 }
 
 /// Runs circom, whose own messages name the line of a mistake.
-fn compile(source: &Path, libraries: &[PathBuf], out: &Path) -> anyhow::Result<()> {
+fn compile(source: &Path, options: &Circom, out: &Path) -> anyhow::Result<()> {
     let mut circom = Command::new("circom");
     // circom 2.1 would take `--O2`, whose long sums need more rows.
     circom
         .arg(source)
         .args(["--r1cs", "--wasm", "--sym", "--O1", "-o"])
         .arg(out);
-    for library in libraries {
+    // Another prime than the compiler's would change the user's hashes, so only the user chooses one.
+    circom.args(options.prime.iter().flat_map(|prime| ["--prime", prime]));
+    for library in &options.libraries {
         circom.arg("-l").arg(library);
     }
     // Standard output is for this command's result.
