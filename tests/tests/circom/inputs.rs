@@ -34,6 +34,23 @@ fn each_form_of_an_input_gives_the_public_signals_that_circom_computes() -> anyh
 }
 
 #[test]
+fn a_json_number_is_proved_exactly_although_javascript_would_round_it() -> anyhow::Result<()> {
+    let user = User::with_node()?;
+    let templates = "template Main() { signal input wei[4]; signal output out[4];
+        for (var i = 0; i < 4; i++) { out[i] <== wei[i]; } }";
+    user.compile("amounts", templates, &[])?;
+    user.run("plugin build amounts.r1cs")?.text()?;
+    user.run("plugin upload amounts.wasm")?.text()?;
+    let wei = [1 << 53, (1 << 53) + 1, 1_230_000_000_000_000_001, u64::MAX];
+    user.write("input.json", json!({"wei": wei}).to_string())?;
+    user.run("prove amounts --input input.json -o out")?
+        .text()?;
+    let signals: Value = serde_json::from_str(&user.read("out/public.json")?)?;
+    assert_eq!(signals, json!(wei.map(|amount| amount.to_string())));
+    Ok(())
+}
+
+#[test]
 fn powers_are_those_that_circom_computes() -> anyhow::Result<()> {
     let user = User::with_node()?;
     let templates = "template Main() { signal input values[6]; signal output out[6][6];
@@ -75,7 +92,7 @@ fn a_wrong_input_is_refused_with_its_signal_or_its_template_and_line() -> anyhow
         ),
         (json!({"matrix": [[1, 2], [3, ""]]}), "/matrix/1/1"),
         (json!({"matrix": [[1, 2], [3, "s3cret"]]}), "/matrix/1/1"),
-        (json!({"unused": (1_u64 << 53) + 1}), "JavaScript rounds"),
+        (json!({"unused": 1e30}), "write a larger one as a string"),
         (
             json!({"isFlipped": 2}),
             "template Bit_0 line: 15; Error in template Shapes_1 line: 28",

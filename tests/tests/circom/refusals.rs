@@ -19,7 +19,14 @@ fn custom_templates_another_prime_and_files_that_do_not_belong_together_are_refu
         "template Main() { signal input a, b, d; signal output c <== a * b + d; }",
         &[],
     )?;
-    for prime in ["bls12377", "goldilocks", "grumpkin", "pallas", "secq256r1", "vesta"] {
+    for prime in [
+        "bls12377",
+        "goldilocks",
+        "grumpkin",
+        "pallas",
+        "secq256r1",
+        "vesta",
+    ] {
         user.compile("other", PRODUCT, &["--prime", prime])?;
         let said = user.refusal("plugin build other.r1cs")?;
         assert!(said.contains(&format!("is over `{prime}`")), "{said}");
@@ -35,7 +42,10 @@ fn custom_templates_another_prime_and_files_that_do_not_belong_together_are_refu
 
     for (arguments, words) in [
         ("custom.r1cs", "custom.r1cs uses custom templates"),
-        ("bls.r1cs", "bls.r1cs is over `bls12381`, the default since circom 2.3, and Aureole proves only over `bn128`: compile with `--prime bn128`"),
+        (
+            "bls.r1cs",
+            "bls.r1cs is over `bls12381`, the default since circom 2.3, and Aureole proves only over `bn128`: compile with `--prime bn128`",
+        ),
         ("cut.r1cs", "cut.r1cs is cut short"),
         (
             "alone.r1cs",

@@ -182,7 +182,10 @@ fn sections(bytes: &[u8]) -> Result<[Range<usize>; 3], R1csError> {
 
 /// The name that circom's `--prime` has for a prime. Its lowest 64 bits tell them apart.
 fn prime_name(prime: &[u8]) -> &'static str {
-    match (prime.len(), prime.first_chunk().map(|low| u64::from_le_bytes(*low))) {
+    match (
+        prime.len(),
+        prime.first_chunk().map(|low| u64::from_le_bytes(*low)),
+    ) {
         (32, Some(0xffff_ffff_0000_0001)) => "`bls12381`, the default since circom 2.3",
         (32, Some(0x0a11_8000_0000_0001)) => "`bls12377`",
         (32, Some(0x3c20_8c16_d87c_fd47)) => "`grumpkin`",

@@ -175,11 +175,8 @@ const NO_INTEGER: &str =
     "must be an integer, a boolean, or a string with an integer such as \"42\" or \"0x2a\"";
 
 fn exact_integer(number: &Number) -> Result<Fr, &'static str> {
-    let integer = number.as_i128().ok_or(NO_INTEGER)?;
-    // snarkjs would prove the nearest double, so it is unclear which number is meant.
-    if integer as f64 as i128 != integer {
-        return Err("JavaScript rounds a number of this size: write it as a string");
-    }
+    let inexact = "must be an integer of at most 64 bits: write a larger one as a string";
+    let integer = number.as_i128().ok_or(inexact)?;
     let size = Fr::from_u128(integer.unsigned_abs());
     Ok(if integer < 0 { -size } else { size })
 }
@@ -244,12 +241,13 @@ mod tests {
     }
 
     #[test]
-    fn a_number_is_refused_exactly_if_javascript_would_round_it() {
+    fn a_number_is_taken_exactly_although_javascript_would_round_it() {
+        for number in [(1 << 53) - 1, 1 << 53, (1 << 53) + 1, u64::MAX] {
+            assert_eq!(exact_integer(&Number::from(number)), Ok(Fr::from(number)));
+        }
         assert_eq!(
-            exact_integer(&Number::from(1_u64 << 60)),
-            Ok(Fr::from(1_u64 << 60))
+            exact_integer(&Number::from(i64::MIN + 1)),
+            Ok(-Fr::from(u64::MAX >> 1))
         );
-        assert!(exact_integer(&Number::from((1_u64 << 53) + 1)).is_err());
-        assert!(exact_integer(&Number::from(u64::MAX)).is_err());
     }
 }

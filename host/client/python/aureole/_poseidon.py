@@ -27,7 +27,8 @@ def poseidon(inputs: Iterable[Element], *, field: Field = "pasta") -> str:
     if not elements:
         raise ValueError("inputs: must have at least one element")
     if field == "bn254" and len(elements) != 2:
-        raise ValueError(f"inputs: must have 2 elements over bn254, not {len(elements)}: hash them in pairs")
+        instead = "each width of circomlib's Poseidon is another hash, so take this one from a port of it"
+        raise ValueError(f"inputs: must have 2 elements over bn254, not {len(elements)}: {instead}")
     return to_hex(digest(elements, field))
 
 

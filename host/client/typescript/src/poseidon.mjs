@@ -26,7 +26,8 @@ export function poseidon(inputs, options) {
   const elements = listOf(inputs, "inputs").map((input, index) => elementOf(input, field, `inputs[${index}]`));
   if (elements.length === 0) throw new RangeError("inputs: must have at least one element");
   if (field === "bn254" && elements.length !== 2) {
-    throw new RangeError(`inputs: must have 2 elements over bn254, not ${elements.length}: hash them in pairs`);
+    const instead = "each width of circomlib's Poseidon is another hash, so take this one from poseidon-lite or circomlibjs";
+    throw new RangeError(`inputs: must have 2 elements over bn254, not ${elements.length}: ${instead}`);
   }
   return toHex(hash(elements, field));
 }

@@ -115,7 +115,9 @@ fn an_r1cs_with_another_prime_a_huge_header_or_a_further_section_is_refused_by_t
     assert_eq!(changed(0, b"wtns"), Some(R1csError::OtherFormat));
     assert_eq!(
         changed(PRIME, &Field::Bls12381Scalar.modulus()),
-        Some(R1csError::OtherPrime("`bls12381`, the default since circom 2.3"))
+        Some(R1csError::OtherPrime(
+            "`bls12381`, the default since circom 2.3"
+        ))
     );
     for count in [8, 20, PRIME - 4, WIRES, CONSTRAINTS] {
         assert_eq!(changed(count, &[0xff; 4]), Some(R1csError::Cut), "{count}");

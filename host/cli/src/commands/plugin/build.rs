@@ -109,7 +109,7 @@ async fn from_circom(_: &Context, _: &Build) -> anyhow::Result<(Component, PathB
 fn from_crate(options: &Build) -> anyhow::Result<(Component, PathBuf)> {
     ensure!(
         options.circom == Circom::default(),
-        "-l, --name, --version, --witness, --sym, --public-name and --receipts are for a .r1cs or .circom file, and {} is neither",
+        "-l, --name, --version, --witness, --sym, --prime, --public-name, --compare and --receipts are for a .r1cs or .circom file, and {} is neither",
         options.path.display()
     );
     let locked = if options.locked {
