@@ -38,6 +38,8 @@ pub struct Compiler {
     pub release: &'static str,
     /// `--O0`, `--O1` or `--O2`.
     pub optimisation: &'static str,
+    /// The prime of the corpus: `bn128` or `bls12381`.
+    pub prime: &'static str,
 }
 
 impl Compiler {
@@ -45,6 +47,13 @@ impl Compiler {
     pub const USUAL: Self = Self {
         release: "2.2",
         optimisation: "--O1",
+        prime: "bn128",
+    };
+
+    /// The same with the default prime of circom 2.3, which npm does not have.
+    pub const BLS12_381: Self = Self {
+        prime: "bls12381",
+        ..Self::USUAL
     };
 
     /// The script that `node` runs as this circom.
@@ -68,12 +77,22 @@ impl Compiler {
         Ok(source.with_extension("r1cs"))
     }
 
+    /// An input for a circuit of the corpus. Most serve both primes.
+    #[must_use]
+    pub fn input(self, name: &str) -> PathBuf {
+        let own = input(&format!("{name}-{}", self.prime));
+        if own.exists() { own } else { input(name) }
+    }
+
     /// The `.r1cs` file of a circuit of the corpus, which is compiled once.
     ///
     /// # Errors
     /// With circom's messages.
     pub fn corpus(self, name: &str) -> anyhow::Result<PathBuf> {
-        let folder = packages()?.join(format!("{name}-{}{}", self.release, self.optimisation));
+        let folder = packages()?.join(format!(
+            "{name}-{}{}-{}",
+            self.release, self.optimisation, self.prime
+        ));
         fs::create_dir_all(&folder)?;
         let lock = fs::File::create(folder.join("lock"))?;
         lock.lock()?;
@@ -83,7 +102,7 @@ impl Compiler {
         let wanted = format!("{PACKAGES:?}\n{text}");
         if !fs::read_to_string(&stamp).is_ok_and(|compiled| compiled == wanted) {
             fs::write(&source, text)?;
-            self.compile(&source, &[])?;
+            self.compile(&source, &["--prime", self.prime])?;
             fs::write(stamp, wanted)?;
         }
         Ok(source.with_extension("r1cs"))

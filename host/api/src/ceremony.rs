@@ -7,8 +7,24 @@ use serde_json::Value;
 /// The member's name.
 pub const MEMBER: &str = "$ceremony";
 
-/// Midnight's proof system, and the only ceremony that it uses.
+/// Midnight's proof system, and its ceremony, which is also the default over BLS12-381.
 pub const MIDNIGHT: &str = "midnight";
+
+/// The ceremony of the circuits over a field that name none. A field without ceremonies has none.
+#[must_use]
+pub fn default_over(field: &str) -> Option<&'static str> {
+    match field {
+        "bn254-scalar" => Some("hermez"),
+        "bls12-381-scalar" => Some(MIDNIGHT),
+        _ => None,
+    }
+}
+
+/// Whether a ceremony can be over a field. A fingerprint does not tell its curve.
+#[must_use]
+pub fn can_be_over(name: &str, field: &str) -> bool {
+    is_fingerprint(name) || (name == MIDNIGHT) == (default_over(field) == Some(MIDNIGHT))
+}
 
 /// The ceremony that parameters name.
 #[must_use]

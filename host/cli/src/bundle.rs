@@ -7,7 +7,7 @@
 //! | `circuit-params.json` | the plugin's parameters, by which a node finds the circuit; optional |
 //! | `proof.bin` | the proof |
 //! | `calldata.hex` | of proofs for Ethereum: what to call the contract with |
-//! | `public.json` | of proofs over BN254: the public inputs as snarkjs lists them; optional |
+//! | `public.json` | of proofs with KZG: the public inputs as snarkjs lists them; optional |
 //! | `verifying-key.hex` | of large circuits for Ethereum: the key that the node has stored; optional |
 //!
 //! The content of a bundle is not trusted: the key is rebuilt from the circuit, and the digests,
@@ -26,7 +26,7 @@ use aureole_client::{
     json,
     rest::{Elements, ProvedInput, PublicInputs, Revocation},
 };
-use aureole_ir::{Backend, Circuit, FieldElement, parse_element};
+use aureole_ir::{Circuit, FieldElement, parse_element};
 use aureole_proof_file::ProofFile;
 use aureole_worker_engine::together;
 use clap::ValueEnum;
@@ -122,10 +122,7 @@ pub(crate) struct Bundle {
 impl Chain {
     /// The chain whose contracts verify a circuit's proofs.
     pub(crate) fn of(circuit: &Circuit) -> Option<Self> {
-        match circuit.backend {
-            Backend::Halo2Kzg { .. } => Some(Self::Evm),
-            _ => None,
-        }
+        circuit.backend.has_contract().then_some(Self::Evm)
     }
 }
 
@@ -271,7 +268,7 @@ impl Bundle {
             anyhow::Ok(serde_json::to_string_pretty(&signals)?.replace("\n  ", "\n "))
         });
         let signals = signals.transpose()?;
-        // Only a bundle over BN254 has a `public.json`, with the values of its proof.
+        // Only a bundle with KZG has a `public.json`, with the values of its proof.
         let had_bundle = folder.join("bundle.json").exists();
         let earlier = Self::read(folder)
             .ok()

@@ -6,26 +6,28 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use aureole_client::{Client, Problem, ceremony, codes, rest::PluginState};
+use aureole_client::{
+    Client, Problem, ceremony, codes,
+    rest::{Plugin, PluginState},
+};
 use serde_json::Value;
 
 use crate::print;
-
-/// The ceremony of circuits that name none.
-const DEFAULT: &str = "hermez";
 
 /// Returns other parameters for a circuit on this machine, if only another ceremony than the default one serves it.
 #[cfg(feature = "evm")]
 pub(crate) fn here(circuit: &aureole_ir::CheckedCircuit, params: &Value) -> Option<Value> {
     let k = circuit.shape().k;
-    if k <= aureole_kzg::K_BUILT_IN || aureole_kzg::supports(circuit).is_err() {
-        return None;
-    }
+    let curve = aureole_kzg::Curve::of(circuit.circuit())
+        .ok()
+        .filter(|_| k > aureole_kzg::K_BUILT_IN)?;
     let folder = crate::cache::usable(crate::cache::imported_dir())?;
     let files = aureole_kzg::ParamsDir::open(folder).ok()?.list().ok()?;
-    let large_enough = files.iter().filter(|file| file.k >= k);
+    let large_enough = files
+        .iter()
+        .filter(|file| file.curve == curve && file.k >= k);
     let names = BTreeSet::from_iter(large_enough.map(|file| file.ceremony.to_string()));
-    match names.contains(DEFAULT) {
+    match names.contains(ceremony::default_over(circuit.circuit().field.name())?) {
         true => None,
         false => choose(&names, params.clone()),
     }
@@ -35,10 +37,15 @@ pub(crate) fn here(circuit: &aureole_ir::CheckedCircuit, params: &Value) -> Opti
 /// That refusal takes seconds, and leaves a failed task.
 pub(crate) async fn before_request(client: &Client, plugin: &str) -> Option<Value> {
     let names = names_on_node(client).await?;
-    if names.is_empty() || names.contains(DEFAULT) {
+    let defaults = [aureole_ledger::CeremonyParams::DEFAULT, ceremony::MIDNIGHT];
+    if names.iter().all(|name| defaults.contains(&name.as_str())) {
         return None;
     }
     let plugin = client.plugin(plugin, Duration::ZERO).await.ok()?;
+    let (default, names) = serving(&plugin, names)?;
+    if names.contains(default) {
+        return None;
+    }
     // A node leaves the default circuit out only if the parameters in its program are too small for it.
     let is_deferred = plugin.state == PluginState::Ready && plugin.default_circuit.is_none();
     choose(&names, plugin.default_params.filter(|_| is_deferred)?)
@@ -52,17 +59,29 @@ pub(crate) async fn after_refusal(
     params: Option<&Value>,
 ) -> Option<Value> {
     problem.filter(|problem| problem.is(codes::circuit::CEREMONY_MISSING))?;
-    let mut names = names_on_node(client).await?;
-    names.remove(DEFAULT);
     let plugin = client.plugin(plugin, Duration::ZERO).await.ok()?;
+    let (default, mut names) = serving(&plugin, names_on_node(client).await?)?;
+    names.remove(default);
     choose(&names, params.cloned().or(plugin.default_params)?)
 }
 
-/// The node's ceremonies for BN254. If the call fails, the command goes on and reports its own error.
+/// The node's ceremonies. If the call fails, the command goes on and reports its own error.
 async fn names_on_node(client: &Client) -> Option<BTreeSet<String>> {
     let files = client.ceremonies().await.ok()?.ceremonies;
-    let names = files.into_iter().map(|file| file.name);
-    Some(names.filter(|name| name != ceremony::MIDNIGHT).collect())
+    Some(files.into_iter().map(|file| file.name).collect())
+}
+
+/// The default ceremony of a plugin's circuits, and those of the names that can serve them.
+fn serving(
+    plugin: &Plugin,
+    mut names: BTreeSet<String>,
+) -> Option<(&'static str, BTreeSet<String>)> {
+    let field = plugin
+        .field
+        .as_deref()
+        .filter(|_| plugin.backend.as_deref() != Some(ceremony::MIDNIGHT))?;
+    names.retain(|name| ceremony::can_be_over(name, field));
+    Some((ceremony::default_over(field)?, names))
 }
 
 fn choose(names: &BTreeSet<String>, mut params: Value) -> Option<Value> {

@@ -8,7 +8,6 @@ use aureole_proof_file::Presentation;
 use aureole_verify::{claim, public_values};
 use serde_json::Value;
 
-use crate::commands::recorded::Recorded;
 use crate::order::InputOrder;
 use crate::print;
 
@@ -46,14 +45,6 @@ pub(crate) async fn presentation(
         Presentation::of_schema(&plugin.params_schema.unwrap_or_default())
             .with_signals(inputs.map(|it| (&*it.name, &*it.summary))),
     )
-}
-
-/// The presentation of a plugin on this machine.
-pub(crate) fn presentation_of(recorded: &Recorded) -> Presentation {
-    let description = recorded.description();
-    let inputs = description.public_inputs.iter();
-    Presentation::of_schema(&description.params_schema)
-        .with_signals(inputs.map(|it| (&*it.name, &*it.summary)))
 }
 
 // === impl Statement ===

@@ -16,7 +16,7 @@ export function poseidon(inputs: Iterable<Element>, options?: { field?: Field })
 export function merkleLeaf(leaf: Uint8Array | string): Hex;
 
 /** Checks an element, and writes it as a node writes public inputs. */
-export function toElement(value: Element, options?: { field?: Field }): Hex;
+export function toElement(value: Element, options?: { field?: Field | "bls12-381" }): Hex;
 
 export type TreeOptions = {
   /** The circuit's depth, 1 to 32. The tree holds 2^depth leaves. */

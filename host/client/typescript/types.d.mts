@@ -101,6 +101,10 @@ export interface BillLine {
   failed: number;
   /** The processor time of the attempts with which tasks failed, in milliseconds. */
   failed_processor_ms: number;
+  /** The clock time of those proofs on their GPU, in milliseconds. */
+  gpu_ms: number;
+  /** The proofs that a GPU has made. */
+  gpu_proofs: number;
   /** Bytes of the inputs of all those tasks. */
   input_bytes: number;
   /** `name@version` of the plugin. Missing for uploads that never became a plugin. */
@@ -192,6 +196,8 @@ export interface Circuit {
   contract?: ContractCost;
   /** The estimated memory for its keys and a proof. */
   estimate?: Json;
+  /** The field of its public inputs: `pallas-base`, `bn254-scalar` or `bls12-381-scalar`. */
+  field?: string;
   /** The names of its gates. */
   gates?: string[];
   /** Its id, computed from the component and the parameters. */
@@ -564,6 +570,14 @@ export interface FileVerifyRequest {
   one_of?: Record<string, Elements[]>;
   /** The values that some or all of the public inputs must have. */
   public_inputs?: PublicInputs;
+}
+
+/** One GPU of a worker. */
+export interface Gpu {
+  /** Its free memory when the worker started. */
+  memory_bytes: number;
+  /** The card's model. */
+  name: string;
 }
 
 /** Whether the node accepts work, with the checks of what it depends on. */
@@ -990,6 +1004,8 @@ export interface Task {
   circuit?: string;
   /** Its deadline. */
   deadline?: string;
+  /** Where its proof was made: `gpu` or `cpu`. */
+  device?: string;
   /** When it was erased. An erased task has no proof, public inputs, receipt or labels. */
   erased_at?: string;
   /** Why it failed. */
@@ -1465,6 +1481,8 @@ export interface WorkerInfo {
   cores?: number;
   /** Whether it is draining: it finishes its tasks and accepts no more. */
   draining: boolean;
+  /** Its GPUs that have passed their test. */
+  gpus?: Gpu[];
   /** The number of its invalid proofs. */
   invalid_proofs: number;
   /** Whether it is connected. */

@@ -373,6 +373,7 @@ impl<'a, F: Field> Context<'a, F> {
         if known.is_empty() && holders.unknown().is_none() {
             self.add_lemmas(&survey, &holders, effort)?;
         }
+        report.has_asked = true;
         let mut asked = self.ask(example, &survey, &holders, plugin, effort, report);
         if let Ok(()) | Err(Undecided::Open(_) | Undecided::Steps) = asked {
             let further = self.ask_further(example, &mut survey, &holders, plugin, effort, report);

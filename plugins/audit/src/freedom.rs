@@ -12,7 +12,7 @@
 //! fixed twice by two public results, each from its own copy.
 
 use aureole_ir::{Circuit, Column, Field, Witness};
-use aureole_sdk::{CircuitField, bn254::Fr};
+use aureole_sdk::bn254::Fr;
 use pasta_curves::Fp;
 
 use crate::cells::{Cells, advice_cells, public_cells};
@@ -67,7 +67,13 @@ pub fn freedom(circuit: &Circuit, witness: &Witness) -> Result<Freedom, FreedomE
     }
 }
 
-fn freedom_over<F: CircuitField>(
+/// [`freedom`] for a circuit over a field that the SDK lacks. `F` must be that field.
+///
+/// # Errors
+///
+/// As [`freedom`].
+#[doc(hidden)]
+pub fn freedom_over<F: ff::PrimeField<Repr = [u8; 32]>>(
     circuit: &Circuit,
     witness: &Witness,
 ) -> Result<Freedom, FreedomError> {

@@ -41,7 +41,7 @@ pub use cells::Field;
 pub use effort::Effort;
 pub use forge::{Document, Example, Forge, Forgery, Judgement, Verdict, Witnesses};
 #[cfg(feature = "sdk")]
-pub use freedom::{Freedom, FreedomError, Unknown, freedom};
+pub use freedom::{Freedom, FreedomError, Unknown, freedom, freedom_over};
 #[cfg(feature = "findings")]
 pub use input::{numbers_in, public_inputs_in};
 #[cfg(all(feature = "sdk", feature = "findings"))]

@@ -21,6 +21,9 @@ const NAMES_MAX: usize = 1_000;
 pub struct Report {
     /// Whether the search reached its end in time.
     pub finished: bool,
+    /// Whether the solver was asked for a forged proof before the time was over.
+    #[cfg_attr(feature = "findings", serde(skip))]
+    pub has_asked: bool,
     /// The suspected mistakes.
     pub findings: Vec<Finding>,
     /// Remarks that are true of many correct circuits.
@@ -291,6 +294,7 @@ impl Report {
     /// Adds the report for another witness. Of two findings with one identity, the one with more places stays.
     pub fn merge(&mut self, other: Self) {
         self.finished &= other.finished;
+        self.has_asked |= other.has_asked;
         self.judgements.extend(other.judgements);
         // An open finding must not hide behind one that is accepted for other parameters.
         let weight = |it: &Finding| (it.accepted.is_none(), it.count, it.forgery.is_some());

@@ -1,7 +1,7 @@
 //! The pairing check that an aggregation circuit leaves to its verifier.
 
+use crate::Circuit;
 use crate::refusal::{self, Refusal};
-use crate::{Backend, Circuit};
 
 /// The public inputs that hold a KZG accumulator: two points of BN254, in the form of snark-verifier-sdk.
 ///
@@ -31,7 +31,7 @@ impl Accumulator {
     pub(crate) fn check(&self, circuit: &Circuit, lengths: &[u32]) -> Result<(), Refusal> {
         let refuse =
             |detail: String| Err(Refusal::new(refusal::PUBLIC_INPUTS, "accumulator", detail));
-        if matches!(circuit.backend, Backend::Halo2Ipa | Backend::Midnight(_)) {
+        if circuit.backend.transcript().is_none() {
             return refuse("only circuits over BN254 can have one".into());
         }
         for (limb, cell @ (column, row)) in self.cells.iter().enumerate() {

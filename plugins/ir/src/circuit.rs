@@ -30,6 +30,9 @@ pub enum Backend {
     },
     /// PLONK with KZG commitments over BLS12-381: crate `midnight-proofs`.
     Midnight(Midnight),
+    /// The same in release 0.8 of that crate, with a transcript for contracts. It takes only circuits as those from
+    /// circom: one phase, and no lookups or selectors.
+    KzgBls12381,
 }
 
 /// One named run of instance cells.
@@ -84,6 +87,7 @@ impl Backend {
             } => "halo2-kzg-poseidon",
             Self::Halo2KzgWith { .. } => "halo2-kzg-blake2b",
             Self::Midnight(_) => "midnight",
+            Self::KzgBls12381 => "kzg-bls12-381",
         }
     }
 }
@@ -95,7 +99,7 @@ impl Circuit {
     #[must_use]
     pub const fn phases(&self) -> Phases {
         match self.backend {
-            Backend::Halo2Ipa | Backend::Midnight(_) => Phases::ONE,
+            Backend::Halo2Ipa | Backend::Midnight(_) | Backend::KzgBls12381 => Phases::ONE,
             Backend::Halo2Kzg { phases, .. } | Backend::Halo2KzgWith { phases, .. } => phases,
         }
     }

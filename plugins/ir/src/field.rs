@@ -10,7 +10,7 @@ pub enum Field {
     PallasBase,
     /// The scalar field of BN254, which Ethereum's precompiled contracts compute with.
     Bn254Scalar,
-    /// The scalar field of BLS12-381, which Midnight computes with.
+    /// The scalar field of BLS12-381, which Midnight computes with, and circom by default.
     Bls12381Scalar,
 }
 
@@ -32,6 +32,13 @@ impl Field {
             Self::Bn254Scalar => "bn254-scalar",
             Self::Bls12381Scalar => "bls12-381-scalar",
         }
+    }
+
+    /// The field with this [name](Self::name).
+    #[must_use]
+    pub fn named(name: &str) -> Option<Self> {
+        let all = [Self::PallasBase, Self::Bn254Scalar, Self::Bls12381Scalar];
+        all.into_iter().find(|field| field.name() == name)
     }
 
     /// The modulus, little-endian.

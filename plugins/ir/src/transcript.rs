@@ -21,8 +21,14 @@ impl Backend {
         match self {
             Self::Halo2Kzg { .. } => Some(Transcript::Keccak),
             Self::Halo2KzgWith { transcript, .. } => Some(transcript),
-            Self::Halo2Ipa | Self::Midnight(_) => None,
+            Self::Halo2Ipa | Self::Midnight(_) | Self::KzgBls12381 => None,
         }
+    }
+
+    /// Whether a contract on Ethereum can verify its proofs.
+    #[must_use]
+    pub const fn has_contract(self) -> bool {
+        matches!(self, Self::Halo2Kzg { .. } | Self::KzgBls12381)
     }
 
     /// KZG over BN254 with this transcript. Other proof systems have no choice and stay as they are.

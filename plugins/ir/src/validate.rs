@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Circuit, CircuitDigest, Expression, FieldElement, Limits, Phases, Refusal};
 
+mod bls12_381;
 mod columns;
 mod expressions;
 mod layout;
@@ -117,6 +118,7 @@ impl Circuit {
         let rows = rows::check(&self, limits)?;
         columns::queries(&self, &rows, limits)?;
         columns::permutation(cs)?;
+        bls12_381::check(&self)?;
         let sizes = expressions::check(&self, limits)?;
         let domain = rows::domain(&self, &rows, sizes.degree, limits)?;
         let instance_lengths = public_inputs::check(&self, &rows, limits)?;

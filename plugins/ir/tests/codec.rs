@@ -154,7 +154,7 @@ fn a_computed_table_an_accumulator_and_a_ceremony_are_each_part_of_bytes_and_dig
 #[test]
 fn a_number_that_stands_for_no_case_is_refused() {
     for (at, what) in [(16, "backend"), (17, "field")] {
-        for value in [0, 7, 255] {
+        for value in [0, 8, 255] {
             let mut bytes = circuit().encode();
             bytes[at] = value;
             let expected = DecodeError::Tag {

@@ -18,6 +18,7 @@ use serde_json::{Value, json};
 const COMPILER: Compiler = Compiler {
     release: "2.1",
     optimisation: "--O1",
+    ..Compiler::USUAL
 };
 
 /// The time for the whole command, which also compiles the plugin.

@@ -70,7 +70,7 @@ impl Solidity<'_> {
     /// If Node.js or a package is missing, the source does not compile, or the deployment fails.
     pub fn deploy(&self, calls: &[Vec<u8>]) -> anyhow::Result<Deployed> {
         let settings: Value = serde_json::from_str(self.settings)?;
-        let calls: Vec<String> = calls.iter().map(|call| hex(call)).collect();
+        let calls: Vec<String> = calls.iter().map(hex::encode).collect();
         let input = json!({"source": self.source, "settings": settings, "calls": calls});
         let mut node = Command::new(crate::Need::Node.require()?)
             .arg("evm.mjs")
@@ -130,10 +130,6 @@ impl Call {
     pub fn is_reverted(&self) -> bool {
         matches!(self, Self::Failed { error } if error == "revert")
     }
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// The folder with the packages. They are installed if necessary.

@@ -18,7 +18,7 @@ mod redis;
 mod registry;
 
 pub use evm::{Call, Deployed, Solidity};
-pub use foundry::{Anvil, forge};
+pub use foundry::{Anvil, Outcome, Trial, forge};
 pub use minio::Minio;
 pub use needs::Need;
 pub use npm::npm_folder;

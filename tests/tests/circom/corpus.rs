@@ -77,6 +77,7 @@ fn the_output_of_both_releases_of_circom_proves_with_each_optimisation() -> anyh
                 Compiler {
                     release,
                     optimisation,
+                    ..Compiler::USUAL
                 },
             )?;
         }

@@ -92,7 +92,10 @@ fn a_wrong_input_is_refused_with_its_signal_or_its_template_and_line() -> anyhow
         ),
         (json!({"matrix": [[1, 2], [3, ""]]}), "/matrix/1/1"),
         (json!({"matrix": [[1, 2], [3, "s3cret"]]}), "/matrix/1/1"),
-        (json!({"unused": 1e30}), "write a larger one as a string"),
+        (
+            json!({"unused": 1e30}),
+            "/unused: the number would lose digits",
+        ),
         (
             json!({"isFlipped": 2}),
             "template Bit_0 line: 15; Error in template Shapes_1 line: 28",

@@ -1,5 +1,6 @@
 //! A user of circom, from the files that circom writes to proofs. circom and snarkjs are the real programs.
 
+mod bls12_381;
 mod corpus;
 mod inputs;
 mod names;

@@ -34,7 +34,11 @@ fn commands_show_a_signals_own_spelling_unless_only_the_sender_has_it() -> anyho
             "`merkleRoot` is 9",
         ),
         (
-            "circuit contract spend.wasm --foundry app --proof proof.json --nullifier nullifierHash",
+            "plugin prove spend.wasm --input input.json --for evm -o proof",
+            "merkleRoot = 9",
+        ),
+        (
+            "circuit contract spend.wasm --foundry app --proof proof --nullifier nullifierHash",
             "fixed     merkleRoot",
         ),
     ] {

@@ -42,10 +42,6 @@ fn custom_templates_another_prime_and_files_that_do_not_belong_together_are_refu
 
     for (arguments, words) in [
         ("custom.r1cs", "custom.r1cs uses custom templates"),
-        (
-            "bls.r1cs",
-            "bls.r1cs is over `bls12381`, the default since circom 2.3, and Aureole proves only over `bn128`: compile with `--prime bn128`",
-        ),
         ("cut.r1cs", "cut.r1cs is cut short"),
         (
             "alone.r1cs",

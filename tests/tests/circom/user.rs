@@ -119,7 +119,7 @@ impl User {
     pub(crate) fn build(&self, name: &str, compiler: Compiler) -> anyhow::Result<PathBuf> {
         let r1cs = compiler.corpus(name)?;
         fs::copy(
-            circom::input(name),
+            compiler.input(name),
             self.path().join(format!("{name}.json")),
         )?;
         cli::aureole(
@@ -129,6 +129,28 @@ impl User {
         )?
         .text()?;
         Ok(r1cs)
+    }
+
+    /// Tests and publishes a sound circuit. It has an empty input, and prints a line for each witness.
+    pub(crate) fn test_and_publish(&self, options: &[&str]) -> anyhow::Result<()> {
+        let square = r#"template Main() { signal input a, none[0]; signal b <== a + 1; signal output c <== b * b; log("square", c); }"#;
+        self.compile("square", square, options)?;
+        self.write("square.json", r#"{"a": 2, "none": []}"#)?;
+        self.run("plugin build square.r1cs")?.text()?;
+        let tested = self
+            .run("plugin test square.wasm --input square.json")?
+            .text()?;
+        ensure!(tested.contains("1 of 1 examples as expected"), "{tested}");
+        let published = self.run("plugin publish square.wasm --input square.json")?;
+        // The search's own inputs print nothing.
+        ensure!(
+            published
+                .stderr
+                .lines()
+                .all(|line| !line.starts_with("plugin: ") || line.ends_with(" 9")),
+            "{published:?}"
+        );
+        published.text().map(drop)
     }
 
     /// Proves `NAME.json` on the node into the folder `NAME`, and compares the public signals with those of circom's

@@ -45,21 +45,17 @@ fn vote<F: Poseidon>() -> Value {
 fn subjects() -> [Subject; 9] {
     let (none, depth) = (json!({}), |depth: u32| json!({"depth": depth}));
     let member = "key !root !last_index !scope message";
-    let leaves = json!({"leaves": [format!("0x{:064x}", 1)], "leaf_index": 0});
+    let leaves = [1, 2].map(|leaf| format!("0x{leaf:064x}"));
+    let leaves = json!({"leaves": leaves, "leaf_index": 0});
     [
         ("range", none.clone(), Value::Null, "key lo"),
         ("preimage", none.clone(), Value::Null, "key digest"),
-        ("preimage-evm", none.clone(), Value::Null, "key digest"),
-        ("merkle", depth(1), leaves, "key root"),
-        (
-            "lean-imt",
-            depth(2),
-            Value::Null,
-            "key !root !last_index leaf",
-        ),
+        ("preimage-evm", none.clone(), Value::Null, "key hash"),
+        ("merkle", depth(1), leaves.clone(), "key root"),
+        ("lean-imt", depth(1), leaves, "key !root !last_index leaf"),
         ("member", depth(1), vote::<Fp>(), member),
         ("member-evm", depth(1), vote::<Fr>(), member),
-        ("liabilities", depth(1), Value::Null, "key !root !total"),
+        ("liabilities", none.clone(), Value::Null, "key !root !total"),
         (
             "spend",
             none,
@@ -88,13 +84,11 @@ fn rows_of(user: &User, subject: &Subject) -> anyhow::Result<Vec<Row>> {
     let input = if input.is_null() {
         "--example"
     } else {
-        "--input input.json"
+        "--params params.json --input input.json"
     };
     let file = format!("{plugin}.proof.json");
-    user.run(&format!(
-        "prove {plugin} --params params.json {input} --file {file}"
-    ))?
-    .text()?;
+    user.run(&format!("prove {plugin} {input} --file {file}"))?
+        .text()?;
     let proof = ProofFile::read(user.read(&file)?.as_bytes())?;
 
     let mut all = Row {
@@ -193,6 +187,16 @@ impl Row {
 #[tokio::test]
 async fn every_verifier_gives_the_same_verdict_when_a_fact_is_missing_unset_or_false()
 -> anyhow::Result<()> {
+    // The crate needs this variable for Poseidon over BN254, and a running test cannot set it.
+    if std::env::var_os("MAX_DEGREE").is_none() {
+        let mut again = Command::new(std::env::current_exe()?);
+        return circom::succeed(
+            again
+                .arg("verdicts::every_verifier")
+                .env("MAX_DEGREE", "129"),
+        )
+        .map(drop);
+    }
     let user = User::with_real_node()?;
     let spend = "template Main() { signal input secret; signal output merkleRoot <== secret * secret;
         signal output treeSize <== secret + 1; signal output nullifierHash <== merkleRoot * secret; }";

@@ -7,7 +7,6 @@ use std::process::Command;
 use aureole_circom_check::R1cs;
 use aureole_tests::circom::{self, Compiler};
 use aureole_tests::{cli, params_dir, verify_on_chain};
-use ff::PrimeField as _;
 use serde_json::{Map, Value, json};
 
 use crate::user::User;
@@ -16,12 +15,8 @@ use crate::user::User;
 fn circoms_output_becomes_a_plugin_whose_proof_a_contract_accepts() -> anyhow::Result<()> {
     let user = User::with_node()?;
     let r1cs = user.build("shapes", Compiler::USUAL)?;
-    let tested = user
-        .run("plugin test shapes.wasm --input shapes.json")?
-        .text()?;
-    assert!(tested.contains("1 of 1 examples as expected"), "{tested}");
-    user.run("plugin publish shapes.wasm --input shapes.json")?
-        .text()?;
+    user.test_and_publish(&[])?;
+    user.run("plugin upload shapes.wasm")?.text()?;
     user.prove_as_circom_does("shapes", &r1cs)?;
     let contract = user.json("circuit contract shapes -o Verifier.sol")?;
     verify_on_chain(user.path(), &contract, "shapes")?;
@@ -109,7 +104,7 @@ fn our_reader_finds_the_constraints_that_snarkjs_exports() -> anyhow::Result<()>
     let ours = R1cs::read(fs::read(file)?)?;
     let side = |combination: aureole_circom_check::Combination<'_>| {
         Map::from_iter(combination.terms().map(|(wire, coefficient)| {
-            let decimal = num_bigint::BigUint::from_bytes_le(&coefficient.to_repr());
+            let decimal = num_bigint::BigUint::from_bytes_le(&coefficient.0);
             (wire.to_string(), decimal.to_string().into())
         }))
     };

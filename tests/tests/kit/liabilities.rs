@@ -180,7 +180,7 @@ fn install_package(folder: &Path) -> anyhow::Result<()> {
     fs::write(folder.join("package.json"), "{}")?;
     npm("pack", &aureole_tests::modules("host/verify/page/web"))?;
     let tarball = folder.join(format!("aureole-verify-{}.tgz", aureole_tests::version()?));
-    // It has the module as a file and as a script. A page loads one, and `sites.mjs` limits that to 1.1 MB.
-    assert!(fs::metadata(&tarball)?.len() <= 2_200_000);
+    // It has the module as a file and as a script. A page loads one, and `sites.mjs` limits that to 1.25 MB.
+    assert!(fs::metadata(&tarball)?.len() <= 2_500_000);
     npm("install --no-audit", &tarball)
 }

@@ -23,7 +23,7 @@ codes! {
         "The circuit has challenges, or the proof or its public inputs would be too large. The detail says which.",
         "Prove fewer inputs together. Prove each input of a circuit with challenges alone.";
     NO_CONTRACT = "circuit.no_contract", 409, "no contract can verify the circuit's proofs",
-        "Contracts on Ethereum verify proofs with KZG over BN254. This circuit's proofs are of another kind.",
+        "Contracts on Ethereum verify proofs with KZG over BN254 or BLS12-381, in the Keccak transcript. This circuit's proofs are of another kind.",
         "Build the plugin for Ethereum: `aureole plugin new NAME --for evm` shows how.";
     NO_SETUP = "circuit.no_setup", 409, "the node does not serve the circuit's public parameters",
         "The circuit is too large for a browser, is for Midnight, or was prepared with an unsafe setup. The detail says which.",

@@ -281,6 +281,9 @@ pub struct Circuit {
     /// Its ceremony's parameters, if it needs any and has no contract.
     #[prost(message, optional, tag = "20")]
     pub setup: ::core::option::Option<CircuitSetup>,
+    /// The field of its public inputs: `pallas-base`, `bn254-scalar` or `bls12-381-scalar`.
+    #[prost(string, optional, tag = "21")]
+    pub field: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Nested message and enum types in `Circuit`.
 pub mod circuit {

@@ -67,6 +67,9 @@ pub struct Circuit {
     /// A large circuit's verifying key in hex, if workers have stored it. `key_digest` covers it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verifying_key: Option<String>,
+    /// The field of its public inputs: `pallas-base`, `bn254-scalar` or `bls12-381-scalar`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub field: Option<String>,
     /// The exact size of its proofs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proof_bytes: Option<u64>,

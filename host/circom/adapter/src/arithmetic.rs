@@ -1,15 +1,17 @@
 //! Replacements for the three slowest functions of circom's module. The linker finds them by their names. Their
 //! arguments are addresses of integers with 256 bits.
 
-use ruint::{aliases::U256, uint};
+use std::cell::Cell;
+
+use aureole_circom_tables::Prime;
+use ruint::aliases::U256;
 
 use crate::circom;
 
-/// The prime `bn128`, which is the only one that the linker accepts.
-const PRIME: U256 = uint!(0x30644e72e131a029b85045b68181585d2833e84879b9709143e1f593f0000001_U256);
-
-/// -1 / [`PRIME`], modulo 2^64.
-const NEGATED_INVERSE: u64 = 0xc2e1_f593_efff_ffff;
+thread_local! {
+    /// The prime of circom's module, which does not pass it to `power`.
+    pub(crate) static PRIME: Cell<Prime> = const { Cell::new(Prime::Bn128) };
+}
 
 /// An address of 0 means that the caller does not want that result.
 #[unsafe(export_name = "replace.Fr_int_div")]
@@ -41,17 +43,27 @@ extern "C" fn invert(value: u32, modulus: u32, inverse: u32) {
 /// circom's own function squares 256 times, even for `2 ** 8`. The base and the result are in Montgomery form.
 #[unsafe(export_name = "replace.Fr_F1m_exp")]
 extern "C" fn power(base: u32, exponent: u32, _exponent_bytes: u32, result: u32) {
-    let base = read(base);
-    let exponent = read(exponent);
+    let (base, exponent) = (read(base), read(exponent));
+    let power = match PRIME.get() {
+        Prime::Bn128 => power_modulo(Prime::Bn128, 0xc2e1_f593_efff_ffff, base, exponent),
+        Prime::Bls12381 => power_modulo(Prime::Bls12381, 0xffff_fffe_ffff_ffff, base, exponent),
+    };
+    write(result, power);
+}
+
+/// `negated_inverse` is -1 / prime, modulo 2^64. Each prime gets a copy of this, with its words as constants.
+#[inline(always)]
+fn power_modulo(prime: Prime, negated_inverse: u64, base: U256, exponent: U256) -> U256 {
+    let prime = U256::from_le_bytes(prime.field().modulus());
     // This is 2^256, which stands for one.
-    let mut power = PRIME.wrapping_neg() % PRIME;
+    let mut power = prime.wrapping_neg() % prime;
     for bit in (0..exponent.bit_len()).rev() {
-        power = power.square_redc(PRIME, NEGATED_INVERSE);
+        power = power.square_redc(prime, negated_inverse);
         if exponent.bit(bit) {
-            power = power.mul_redc(base, PRIME, NEGATED_INVERSE);
+            power = power.mul_redc(base, prime, negated_inverse);
         }
     }
-    write(result, power);
+    power
 }
 
 fn read(address: u32) -> U256 {

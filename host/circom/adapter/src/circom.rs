@@ -62,6 +62,7 @@ pub(crate) fn tables() -> Tables {
 
 /// Computes all signals. An error says where the circuit refuses the input, and shows no value.
 pub(crate) fn run(tables: &Tables, inputs: &[Input], values: &[Element]) -> Result<(), String> {
+    crate::arithmetic::PRIME.set(tables.layout.prime);
     fill_memory(&tables.memory.unpack());
     init(0);
     for input in inputs.iter().filter(|input| !input.is_bus) {

@@ -1,7 +1,7 @@
 //! The functions of the plugin contract. Only `witness` runs circom's code, so that code cannot change the key.
 
 use aureole_circom_tables::{Input, Names, Tables, read_input};
-use aureole_ir::{Field, flat};
+use aureole_ir::flat;
 use aureole_sdk::guest::bindings::aureole::circuit::types;
 use aureole_sdk::guest::v0_2::bindings::aureole::circuit0_2_0::types as v0_2;
 use aureole_sdk::guest::v0_2::bindings::exports::aureole::circuit0_2_0::plugin;
@@ -27,8 +27,8 @@ impl plugin::Guest for Plugin {
             name: tables.name,
             version: tables.version,
             summary: tables.summary,
-            backend: "halo2-kzg".to_owned(),
-            field: Field::Bn254Scalar.name().to_owned(),
+            backend: tables.layout.prime.backend().name().to_owned(),
+            field: tables.layout.prime.field().name().to_owned(),
             params_schema: tables.params_schema,
             input_schema: tables.input_schema,
             default_params: Some("{}".to_owned()),
@@ -130,7 +130,8 @@ fn recorded_witness(input: &str) -> Result<pieces::RecordedWitness, types::Error
     let refused = |path, message| types::Error::Input(types::Problem { path, message });
     let tables = circom::tables();
     let inputs = tables.inputs.unpack();
-    let values = read_input(&inputs, input).map_err(|error| refused(error.path, error.message))?;
+    let values = read_input(tables.layout.prime, &inputs, input)
+        .map_err(|error| refused(error.path, error.message))?;
     circom::run(&tables, &inputs, &values).map_err(|message| refused(String::new(), message))?;
 
     let columns = tables.layout.witness(circom::wire).columns;

@@ -3,7 +3,7 @@
 //! The first two lists say how to read each wire from the circuit's cells. The others compute *facts*: polynomials in
 //! the cells that are zero whenever all gates hold. A wire or a fact that no list mentions is zero.
 
-use aureole_bn254::Fr;
+use aureole_ir::FieldElement;
 
 /// Fact number `i` must equal `A * B - C` of constraint `i`.
 #[derive(Clone, Debug, Default)]
@@ -37,7 +37,7 @@ pub struct Cell {
 #[derive(Clone, Copy, Debug)]
 pub struct Term {
     /// The coefficient.
-    pub coefficient: Fr,
+    pub coefficient: FieldElement,
     /// The factors. Wire 0, which is one, fills the places that a shorter product leaves.
     pub wires: [u32; 5],
 }
@@ -48,7 +48,7 @@ pub struct Source {
     /// The fact's number.
     pub fact: u32,
     /// The multiple.
-    pub factor: Fr,
+    pub factor: FieldElement,
     /// The constraint's position among those of all gates.
     pub constraint: u32,
     /// The rows.

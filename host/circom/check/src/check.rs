@@ -5,13 +5,11 @@
 //! identity are evaluated at one random point. Different polynomials of a degree below 2^97 agree there with a
 //! probability below 2^-156 (Schwartz-Zippel), so the identities hold, and satisfied gates satisfy the R1CS.
 
-use aureole_bn254::Fr;
 use aureole_ir::{
     CheckedCircuit, Circuit, ColumnKind, Expression, Field, FieldElement, NodeIndex, Phases, Query,
 };
-use ff::{Field as _, PrimeField as _};
 
-use crate::{Certificate, Combination, R1cs, Term};
+use crate::{Certificate, Combination, R1cs, Scalar, Term};
 
 /// What the circuit was not shown to imply.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -34,19 +32,19 @@ pub enum CheckError {
 }
 
 /// The circuit's cells at a random point.
-struct Point<'a> {
+struct Point<'a, F> {
     circuit: &'a Circuit,
     rows: usize,
     /// The advice columns and then the instance column, one after another.
-    variables: Vec<Fr>,
+    variables: Vec<F>,
     /// The fixed columns, one after another. `None` is an unassigned cell, which is zero.
     fixed: Vec<Option<&'a FieldElement>>,
 }
 
 /// A polynomial's value at the point, and a bound on its degree.
 #[derive(Clone, Copy, Default)]
-struct Value {
-    at_point: Fr,
+struct Value<F> {
+    at_point: F,
     degree: u64,
 }
 
@@ -62,7 +60,18 @@ pub fn check(
     circuit: &CheckedCircuit,
     certificate: &Certificate,
 ) -> Result<(), CheckError> {
-    let point = Point::draw(circuit, r1cs.public_signals())?;
+    match r1cs.field {
+        Field::Bls12381Scalar => check_over::<bls12_381::Scalar>(r1cs, circuit, certificate),
+        _ => check_over::<aureole_bn254::Fr>(r1cs, circuit, certificate),
+    }
+}
+
+fn check_over<F: Scalar>(
+    r1cs: &R1cs,
+    circuit: &CheckedCircuit,
+    certificate: &Certificate,
+) -> Result<(), CheckError> {
+    let point = Point::<F>::draw(circuit, r1cs.public_signals())?;
     let wires = wires(&point, r1cs, certificate)?;
     let facts = facts(&point, circuit.shape().rows_usable, &wires, certificate)?;
 
@@ -73,10 +82,10 @@ pub fn check(
             return Err(CheckError::PublicSignal(signal));
         }
     }
-    let value = |combination: Combination<'_>| -> Fr {
+    let value = |combination: Combination<'_>| -> F {
         let terms = combination.terms();
         terms
-            .map(|(wire, coefficient)| coefficient * wires[wire as usize].at_point)
+            .map(|(wire, coefficient)| F::of(&coefficient) * wires[wire as usize].at_point)
             .sum()
     };
     for (index, [a, b, c]) in (0..).zip(r1cs.constraints()) {
@@ -89,13 +98,13 @@ pub fn check(
 }
 
 /// Reads the wires from the cells. Any way to do so is sound, as long as wire 0 is one.
-fn wires(
-    point: &Point<'_>,
+fn wires<F: Scalar>(
+    point: &Point<'_, F>,
     r1cs: &R1cs,
     certificate: &Certificate,
-) -> Result<Vec<Value>, CheckError> {
+) -> Result<Vec<Value<F>>, CheckError> {
     let mut wires = vec![Value::default(); certificate.wires.max(r1cs.wires()) as usize];
-    wires[0].at_point = Fr::ONE;
+    wires[0].at_point = F::ONE;
     let changeable = |wire: u32| match wire {
         0 => Err(CheckError::Certificate(
             "another value for the constant one",
@@ -114,15 +123,15 @@ fn wires(
     Ok(wires)
 }
 
-fn facts(
-    point: &Point<'_>,
+fn facts<F: Scalar>(
+    point: &Point<'_, F>,
     usable_rows: u32,
-    wires: &[Value],
+    wires: &[Value<F>],
     certificate: &Certificate,
-) -> Result<Vec<Fr>, CheckError> {
+) -> Result<Vec<F>, CheckError> {
     let gates = &point.circuit.constraint_system.gates;
     let constraints = Vec::from_iter(gates.iter().flat_map(|gate| &gate.constraints));
-    let mut facts = vec![Fr::ZERO; certificate.facts as usize];
+    let mut facts = vec![F::ZERO; certificate.facts as usize];
     for source in &certificate.sources {
         let constraint = constraints.get(source.constraint as usize);
         let constraint = constraint.ok_or(CheckError::Certificate("an unknown constraint"))?;
@@ -130,10 +139,10 @@ fn facts(
             return Err(CheckError::Certificate("a row that blinds the proof"));
         }
         let rows = source.rows.clone();
-        let sum: Fr = rows
+        let sum: F = rows
             .map(|row| point.evaluate(constraint.expression, row))
             .sum();
-        facts[source.fact as usize] = sum * source.factor;
+        facts[source.fact as usize] = sum * F::of(&source.factor);
     }
     // Each step adds less than 2^64 to a fact's degree.
     if u32::try_from(certificate.steps.len()).is_err() {
@@ -146,10 +155,10 @@ fn facts(
     Ok(facts)
 }
 
-fn evaluate(terms: &[Term], wires: &[Value]) -> Result<Value, CheckError> {
-    let mut sum = Value::default();
+fn evaluate<F: Scalar>(terms: &[Term], wires: &[Value<F>]) -> Result<Value<F>, CheckError> {
+    let mut sum = Value::<F>::default();
     for term in terms {
-        let mut product = term.coefficient;
+        let mut product = F::of(&term.coefficient);
         let mut degree = 0_u64;
         for &wire in term.wires.iter().filter(|&&wire| wire != 0) {
             product *= wires[wire as usize].at_point;
@@ -162,12 +171,12 @@ fn evaluate(terms: &[Term], wires: &[Value]) -> Result<Value, CheckError> {
     Ok(sum)
 }
 
-impl<'a> Point<'a> {
+impl<'a, F: Scalar> Point<'a, F> {
     fn draw(checked: &'a CheckedCircuit, public_signals: u32) -> Result<Self, CheckError> {
         let circuit = checked.circuit();
         let system = &circuit.constraint_system;
         // A challenge would stand in the expressions as a constant.
-        if circuit.field != Field::Bn254Scalar || circuit.phases() != Phases::ONE {
+        if circuit.field != F::FIELD || circuit.phases() != Phases::ONE {
             return Err(CheckError::Circuit("another field, or challenges"));
         }
         if !system.selectors.is_empty() || !circuit.layout.fixed_fills.is_empty() {
@@ -182,7 +191,7 @@ impl<'a> Point<'a> {
         let advice_cells = system.advice_columns as usize * rows;
         let mut variables = random_elements(advice_cells + public_signals as usize)?;
         // A verifier takes the instance cells after the public signals as zero.
-        variables.resize(advice_cells + rows, Fr::ZERO);
+        variables.resize(advice_cells + rows, F::ZERO);
         let mut classes = Classes(Vec::from_iter(0..advice_cells));
         for copy in &circuit.layout.copies {
             let left = system.permutation[copy.left_column as usize];
@@ -210,21 +219,21 @@ impl<'a> Point<'a> {
         })
     }
 
-    fn instance(&self, row: usize) -> Fr {
+    fn instance(&self, row: usize) -> F {
         self.variables[self.variables.len() - self.rows + row]
     }
 
-    fn evaluate(&self, node: NodeIndex, row: u32) -> Fr {
+    fn evaluate(&self, node: NodeIndex, row: u32) -> F {
         let system = &self.circuit.constraint_system;
         let cell = |query: Query| {
             let rotated = (i64::from(row) + i64::from(query.rotation)).rem_euclid(self.rows as i64);
             query.column as usize * self.rows + rotated as usize
         };
         match system.expressions[node as usize] {
-            Expression::Constant(value) => element(&value),
+            Expression::Constant(value) => F::of(&value),
             Expression::Selector(_) => unreachable!("`draw` has refused selectors"),
             Expression::Fixed(query) => {
-                self.fixed[cell(system.fixed_queries[query as usize])].map_or(Fr::ZERO, element)
+                self.fixed[cell(system.fixed_queries[query as usize])].map_or(F::ZERO, F::of)
             }
             Expression::Advice(query) => {
                 self.variables[cell(system.advice_queries[query as usize])]
@@ -236,10 +245,10 @@ impl<'a> Point<'a> {
             Expression::Sum(left, right) => self.evaluate(left, row) + self.evaluate(right, row),
             Expression::Product(left, right) => match self.evaluate(left, row) {
                 // Most coefficients of a row are zero.
-                zero if zero == Fr::ZERO => zero,
+                zero if zero == F::ZERO => zero,
                 left => left * self.evaluate(right, row),
             },
-            Expression::Scaled(inner, factor) => self.evaluate(inner, row) * element(&factor),
+            Expression::Scaled(inner, factor) => self.evaluate(inner, row) * F::of(&factor),
         }
     }
 }
@@ -262,18 +271,13 @@ impl Classes {
     }
 }
 
-/// A checked circuit has only elements below the modulus.
-fn element(value: &FieldElement) -> Fr {
-    Fr::from_repr(value.0).unwrap_or(Fr::ZERO)
-}
-
 /// Each is one of 2^253 elements.
-fn random_elements(count: usize) -> Result<Vec<Fr>, CheckError> {
+fn random_elements<F: Scalar>(count: usize) -> Result<Vec<F>, CheckError> {
     let mut bytes = vec![[0; 32]; count];
     getrandom::fill(bytes.as_flattened_mut()).map_err(CheckError::Random)?;
     let below_modulus = |mut bytes: [u8; 32]| {
         bytes[31] &= 0x1f;
-        element(&FieldElement(bytes))
+        F::of(&FieldElement(bytes))
     };
     Ok(bytes.into_iter().map(below_modulus).collect())
 }

@@ -7,7 +7,9 @@
 mod certificate;
 mod check;
 mod r1cs;
+mod scalar;
 
 pub use certificate::{Cell, Certificate, Source, Step, Term};
 pub use check::{CheckError, check};
 pub use r1cs::{Combination, R1cs, R1csError};
+pub use scalar::Scalar;

@@ -5,9 +5,7 @@
 
 use std::ops::Range;
 
-use aureole_bn254::Fr;
 use aureole_ir::{Field, FieldElement};
-use ff::PrimeField as _;
 
 /// A term has a wire's number and a coefficient.
 const TERM_BYTES: usize = 4 + 32;
@@ -23,6 +21,8 @@ const USES_OF_CUSTOM_TEMPLATES: u32 = 5;
 pub struct R1cs {
     bytes: Vec<u8>,
     body: Range<usize>,
+    /// The field of its prime.
+    pub field: Field,
     /// Output signals of the main component.
     pub outputs: u32,
     /// Its public input signals.
@@ -52,8 +52,8 @@ pub enum R1csError {
     Cut,
     /// Another field.
     #[error(
-        "is over {0}, and Aureole proves only over `bn128`: compile with `--prime bn128`. Hashes and curves differ \
-         between primes, so compute your inputs over `bn128` too"
+        "is over {0}, and Aureole proves over `bls12381` and `bn128`: compile with one of those as `--prime`. Hashes \
+         and curves differ between primes, so compute your inputs over the same one"
     )]
     OtherPrime(&'static str),
     /// Their constraints are not in the file, so a proof would not cover them.
@@ -84,9 +84,10 @@ impl R1cs {
         let mut header = Reader(&bytes[header]);
         let prime_bytes = header.number()?;
         let prime = header.take(prime_bytes.into())?;
-        if prime != Field::Bn254Scalar.modulus() {
-            return Err(R1csError::OtherPrime(prime_name(prime)));
-        }
+        let field = [Field::Bn254Scalar, Field::Bls12381Scalar]
+            .into_iter()
+            .find(|field| prime == field.modulus())
+            .ok_or_else(|| R1csError::OtherPrime(prime_name(prime)))?;
         let wires = header.number()?;
         let outputs = header.number()?;
         let public_inputs = header.number()?;
@@ -102,10 +103,16 @@ impl R1cs {
         let (label_bytes, _) = labels.take(8 * u64::from(wires))?.as_chunks();
         labels.end("the table of labels")?;
         let labels = Vec::from_iter(label_bytes.iter().copied().map(u64::from_le_bytes));
-        check_constraints(Reader(&bytes[body.clone()]), constraint_count, labels.len())?;
+        check_constraints(
+            Reader(&bytes[body.clone()]),
+            constraint_count,
+            labels.len(),
+            field,
+        )?;
         Ok(Self {
             bytes,
             body,
+            field,
             outputs,
             public_inputs,
             private_inputs,
@@ -135,15 +142,8 @@ impl R1cs {
 }
 
 impl Combination<'_> {
-    /// Each wire with its coefficient.
-    pub fn terms(self) -> impl Iterator<Item = (u32, Fr)> {
-        self.raw_terms().map(|(wire, coefficient)| {
-            // `R1cs::read` has refused coefficients that are not below the modulus.
-            (wire, Fr::from_repr(coefficient.0).unwrap_or(Fr::default()))
-        })
-    }
-
-    fn raw_terms(self) -> impl Iterator<Item = (u32, FieldElement)> {
+    /// Each wire with its coefficient, which is below the modulus.
+    pub fn terms(self) -> impl Iterator<Item = (u32, FieldElement)> {
         self.0.iter().map(|&[a, b, c, d, coefficient @ ..]| {
             (u32::from_le_bytes([a, b, c, d]), FieldElement(coefficient))
         })
@@ -186,7 +186,6 @@ fn prime_name(prime: &[u8]) -> &'static str {
         prime.len(),
         prime.first_chunk().map(|low| u64::from_le_bytes(*low)),
     ) {
-        (32, Some(0xffff_ffff_0000_0001)) => "`bls12381`, the default since circom 2.3",
         (32, Some(0x0a11_8000_0000_0001)) => "`bls12377`",
         (32, Some(0x3c20_8c16_d87c_fd47)) => "`grumpkin`",
         (32, Some(0x992d_30ed_0000_0001)) => "`pallas`",
@@ -197,16 +196,21 @@ fn prime_name(prime: &[u8]) -> &'static str {
     }
 }
 
-fn check_constraints(mut body: Reader<'_>, count: u32, wires: usize) -> Result<(), R1csError> {
+fn check_constraints(
+    mut body: Reader<'_>,
+    count: u32,
+    wires: usize,
+    field: Field,
+) -> Result<(), R1csError> {
     // Other readers let a repeated wire replace the first one, so such a file has two meanings.
     let mut last_seen = vec![None; wires];
     for index in 0..count {
         for (side, combination) in (0_u8..).zip(body.constraint()?) {
-            for (wire, coefficient) in combination.raw_terms() {
+            for (wire, coefficient) in combination.terms() {
                 let fault = match last_seen.get_mut(wire as usize) {
                     None => "an unknown wire",
                     Some(seen) if *seen == Some((index, side)) => "the same wire twice",
-                    _ if !coefficient.is_canonical(Field::Bn254Scalar) => "too large a coefficient",
+                    _ if !coefficient.is_canonical(field) => "too large a coefficient",
                     Some(seen) => {
                         *seen = Some((index, side));
                         continue;

@@ -1,6 +1,6 @@
 //! The circuit that a plugin's layout stands for.
 
-use aureole_ir::{Backend, Circuit, Copy, Field, FieldElement, FixedCell, Phases, PublicInput};
+use aureole_ir::{Circuit, Copy, FieldElement, FixedCell, PublicInput};
 
 use crate::{Cell, Fixed, Layout, PublicSignal, gate};
 
@@ -11,11 +11,8 @@ impl Layout {
         let fixed = self.fixed.unpack();
         let public_input = |signal: &PublicSignal| PublicInput::new(&*signal.name, 0, signal.size);
         Circuit {
-            backend: Backend::Halo2Kzg {
-                compress_selectors: false,
-                phases: Phases::ONE,
-            },
-            field: Field::Bn254Scalar,
+            backend: self.prime.backend(),
+            field: self.prime.field(),
             k: self.k,
             constraint_system: gate::constraint_system(
                 self.width,

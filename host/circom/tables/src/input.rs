@@ -5,12 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use aureole_bn254::Fr;
-use ff::{Field as _, PrimeField as _};
 use serde::{Deserialize, Serialize};
 use serde_json::{Number, Value};
 
-use crate::Element;
+use crate::{Element, Prime, prime::Scalar};
 
 /// An input signal of the main component, or a field of a bus there, with all elements of its array.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,6 +35,7 @@ pub struct InputError {
 }
 
 struct Reader<'a> {
+    prime: Prime,
     inputs: BTreeMap<&'a str, &'a Input>,
     values: Vec<Option<Element>>,
 }
@@ -45,7 +44,7 @@ struct Reader<'a> {
 ///
 /// # Errors
 /// The first signal that is unknown, malformed, of another length, given twice or missing.
-pub fn read_input(inputs: &[Input], json: &str) -> Result<Vec<Element>, InputError> {
+pub fn read_input(prime: Prime, inputs: &[Input], json: &str) -> Result<Vec<Element>, InputError> {
     let Ok(document @ Value::Object(_)) = serde_json::from_str(json) else {
         return Err(error(
             "",
@@ -54,6 +53,7 @@ pub fn read_input(inputs: &[Input], json: &str) -> Result<Vec<Element>, InputErr
     };
     let count = inputs.last().map_or(0, |input| input.first + input.size);
     let mut reader = Reader {
+        prime,
         inputs: inputs.iter().map(|input| (&*input.name, input)).collect(),
         values: vec![None; count as usize],
     };
@@ -117,7 +117,10 @@ impl Reader<'_> {
 
     fn assign(&mut self, name: &str, path: &str, value: &Value) -> Result<(), InputError> {
         let mut values = Vec::new();
-        let flattened = flatten(value, &mut values);
+        let flattened = match self.prime {
+            Prime::Bn128 => flatten::<aureole_bn254::Fr>(value, &mut values),
+            Prime::Bls12381 => flatten::<bls12_381::Scalar>(value, &mut values),
+        };
         let Some(input) = self.inputs.get(name) else {
             // An array of length 0 has no signal, and circom takes an empty list for it.
             if flattened.is_ok() && values.is_empty() {
@@ -135,7 +138,7 @@ impl Reader<'_> {
             return Err(error(path, message));
         }
         for (place, value) in self.values[input.places()].iter_mut().zip(values) {
-            if place.replace(value.to_repr()).is_some() {
+            if place.replace(value).is_some() {
                 return Err(error(
                     path,
                     format!("the input signal `{name}` is given twice"),
@@ -154,35 +157,35 @@ fn has_object(value: &Value) -> bool {
 }
 
 /// An error's path is relative to this value.
-fn flatten(value: &Value, values: &mut Vec<Fr>) -> Result<(), InputError> {
+fn flatten<F: Scalar>(value: &Value, values: &mut Vec<Element>) -> Result<(), InputError> {
     let parsed = match value {
         Value::Array(items) => {
             return items.iter().enumerate().try_for_each(|(index, item)| {
-                flatten(item, values)
+                flatten::<F>(item, values)
                     .map_err(|inner| error(&format!("/{index}{}", inner.path), inner.message))
             });
         }
-        Value::Bool(bit) => Ok(Fr::from(*bit)),
+        Value::Bool(bit) => Ok(F::from(u64::from(*bit))),
         Value::Number(number) => exact_integer(number),
         Value::String(text) => big_integer(text).ok_or(NO_INTEGER),
         Value::Null | Value::Object(_) => Err(NO_INTEGER),
     };
-    values.push(parsed.map_err(|message| error("", message))?);
+    values.push(parsed.map_err(|message| error("", message))?.to_repr());
     Ok(())
 }
 
 const NO_INTEGER: &str =
     "must be an integer, a boolean, or a string with an integer such as \"42\" or \"0x2a\"";
 
-fn exact_integer(number: &Number) -> Result<Fr, &'static str> {
+fn exact_integer<F: Scalar>(number: &Number) -> Result<F, &'static str> {
     let inexact = "must be an integer of at most 64 bits: write a larger one as a string";
     let integer = number.as_i128().ok_or(inexact)?;
-    let size = Fr::from_u128(integer.unsigned_abs());
+    let size = F::from_u128(integer.unsigned_abs());
     Ok(if integer < 0 { -size } else { size })
 }
 
 /// Reads as `BigInt` does, modulo the prime, but refuses an empty string, which that takes for zero.
-fn big_integer(text: &str) -> Option<Fr> {
+fn big_integer<F: Scalar>(text: &str) -> Option<F> {
     let text = text.trim();
     let (radix, digits) = match text.split_at_checked(2) {
         Some(("0x" | "0X", digits)) => (16, digits),
@@ -193,14 +196,14 @@ fn big_integer(text: &str) -> Option<Fr> {
     if digits.is_empty() {
         return None;
     }
-    let mut value = Fr::ZERO;
+    let mut value = F::ZERO;
     // So many hex digits fit 64 bits, and so does their scale.
     for chunk in digits.as_bytes().chunks(15) {
         let mut part = 0;
         for &digit in chunk {
             part = part * u64::from(radix) + u64::from(char::from(digit).to_digit(radix)?);
         }
-        value = value * Fr::from(u64::from(radix).pow(chunk.len() as u32)) + Fr::from(part);
+        value = value * F::from(u64::from(radix).pow(chunk.len() as u32)) + F::from(part);
     }
     Some(if text.starts_with('-') { -value } else { value })
 }
@@ -214,6 +217,8 @@ fn error(path: &str, message: impl Into<String>) -> InputError {
 
 #[cfg(test)]
 mod tests {
+    use aureole_bn254::Fr;
+
     use super::*;
 
     #[test]
@@ -236,7 +241,7 @@ mod tests {
         for text in [
             "", " ", "-", "0x", "-0x1", "1n", "1.0", "1e3", "1_000", "0b2", "--1", "٣",
         ] {
-            assert_eq!(big_integer(text), None, "{text}");
+            assert_eq!(big_integer::<Fr>(text), None, "{text}");
         }
     }
 

@@ -2,11 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Element, Packed, Pattern, Wire};
+use crate::{Element, Packed, Pattern, Prime, Wire};
 
 /// The rows in the order of the circuit. The first ones hold the public signals, each in its first cell.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Layout {
+    /// The prime of its field.
+    pub prime: Prime,
     /// The circuit has 2^k rows.
     pub k: u32,
     /// The cells of a row that can be copied.

@@ -9,6 +9,7 @@ mod input;
 mod layout;
 mod names;
 mod packed;
+mod prime;
 mod witness;
 
 use serde::{Deserialize, Serialize};
@@ -18,6 +19,7 @@ pub use input::{Input, InputError, read_input};
 pub use layout::{AddedWire, Cell, Fixed, Layout};
 pub use names::Names;
 pub use packed::Packed;
+pub use prime::Prime;
 pub use witness::Witness;
 
 /// The number of a wire. Wire 0 is the constant one, which no cell holds, so it also stands for an empty cell.

@@ -1,9 +1,6 @@
 //! Fills the advice cells from the values of circom's wires.
 
-use aureole_bn254::Fr;
-use ff::{Field as _, PrimeField as _};
-
-use crate::{CARRY, Element, Layout, TERMS, Wire};
+use crate::{CARRY, Element, Layout, Prime, TERMS, Wire, prime::Scalar};
 
 /// The advice cells of one proof. It has no `Debug`, because they are private.
 #[expect(missing_debug_implementations, reason = "the values are private")]
@@ -14,8 +11,16 @@ pub struct Witness {
 
 impl Layout {
     /// The witness for the values that `signal` gives for circom's wires.
-    pub fn witness(&self, mut signal: impl FnMut(Wire) -> Element) -> Witness {
-        let coefficients = Vec::from_iter(self.coefficients.iter().map(|&value| scalar(value)));
+    pub fn witness(&self, signal: impl FnMut(Wire) -> Element) -> Witness {
+        match self.prime {
+            Prime::Bn128 => self.witness_over::<aureole_bn254::Fr>(signal),
+            Prime::Bls12381 => self.witness_over::<bls12_381::Scalar>(signal),
+        }
+    }
+
+    fn witness_over<F: Scalar>(&self, mut signal: impl FnMut(Wire) -> Element) -> Witness {
+        let coefficients =
+            Vec::from_iter(self.coefficients.iter().map(|&value| scalar::<F>(value)));
         let added = self.added_wires(&coefficients, &mut signal);
         let wires = self.wires();
         let mut columns = vec![vec![[0; 32]; wires.len() / self.width]; self.width];
@@ -33,11 +38,15 @@ impl Layout {
         Witness { columns }
     }
 
-    fn added_wires(&self, coefficients: &[Fr], mut signal: impl FnMut(Wire) -> Element) -> Vec<Fr> {
-        let mut values: Vec<Fr> = Vec::new();
+    fn added_wires<F: Scalar>(
+        &self,
+        coefficients: &[F],
+        mut signal: impl FnMut(Wire) -> Element,
+    ) -> Vec<F> {
+        let mut values: Vec<F> = Vec::new();
         let mut wire: Wire = 0;
         for terms in self.added.unpack() {
-            let mut sum = Fr::ZERO;
+            let mut sum = F::ZERO;
             for (step, coefficient) in terms {
                 wire = wire.wrapping_add_signed(step);
                 let value = match wire.checked_sub(self.circom_wires) {
@@ -52,23 +61,27 @@ impl Layout {
     }
 
     /// The column `sum`, if the circuit has it: the terms of a constraint's earlier rows.
-    fn running_sums(&self, coefficients: &[Fr], columns: &[Vec<Element>]) -> Option<Vec<Element>> {
+    fn running_sums<F: Scalar>(
+        &self,
+        coefficients: &[F],
+        columns: &[Vec<Element>],
+    ) -> Option<Vec<Element>> {
         let fixed = self.fixed.unpack();
         if fixed.patterns.iter().all(|pattern| pattern[CARRY] == 0) {
             return None;
         }
         let rows = Vec::from_iter(fixed.rows());
         let mut sums = vec![[0; 32]; rows.len()];
-        let mut sum = Fr::ZERO;
+        let mut sum = F::ZERO;
         for (row, pair) in rows.windows(2).enumerate() {
             if pair[1][CARRY] == 0 {
-                sum = Fr::ZERO;
+                sum = F::ZERO;
                 continue;
             }
-            let cells: [Fr; crate::WIDTH_MAX] = std::array::from_fn(|cell| {
+            let cells: [F; crate::WIDTH_MAX] = std::array::from_fn(|cell| {
                 columns
                     .get(cell)
-                    .map_or(Fr::ZERO, |column| scalar(column[row]))
+                    .map_or(F::ZERO, |column| scalar(column[row]))
             });
             for (factors, &coefficient) in TERMS.iter().zip(pair[0]) {
                 if coefficient != 0 {
@@ -85,6 +98,6 @@ impl Layout {
 }
 
 /// A value that is not below the modulus also goes into its cell, where the host refuses it.
-fn scalar(value: Element) -> Fr {
-    Fr::from_repr(value).unwrap_or(Fr::ZERO)
+fn scalar<F: Scalar>(value: Element) -> F {
+    F::from_repr(value).unwrap_or(F::ZERO)
 }

@@ -1,5 +1,6 @@
 //! Groups a polynomial's products so that each group fits the first three cells of a row, and prices the polynomial.
 
+use aureole_circom_check::Scalar;
 use aureole_circom_tables::Wire;
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
@@ -33,7 +34,7 @@ pub(crate) struct Cover {
 }
 
 impl Cover {
-    pub(crate) fn of(polynomial: &Polynomial) -> Self {
+    pub(crate) fn of<F: Scalar>(polynomial: &Polynomial<F>) -> Self {
         let terms = polynomial.terms();
         let mut groups: Vec<Group> = Vec::new();
         let mut group_of_term = vec![None; terms.len()];
@@ -82,7 +83,10 @@ impl Cover {
     }
 
     /// The terms that need a cell of their own, by their positions in the polynomial.
-    pub(crate) fn loose_terms(&self, polynomial: &Polynomial) -> impl Iterator<Item = usize> {
+    pub(crate) fn loose_terms<F: Scalar>(
+        &self,
+        polynomial: &Polynomial<F>,
+    ) -> impl Iterator<Item = usize> {
         let first = polynomial.len() - polynomial.variable_terms().len();
         (first..polynomial.len()).filter(|&term| self.group_of_term[term].is_none())
     }
@@ -100,7 +104,7 @@ fn missing(group: &Group, needed: &[Wire]) -> Group {
 }
 
 /// The price of a constraint's rows and cells.
-pub(crate) fn cost(polynomial: &Polynomial) -> i64 {
+pub(crate) fn cost<F: Scalar>(polynomial: &Polynomial<F>) -> i64 {
     if polynomial.is_empty() {
         return 0;
     }

@@ -1,11 +1,11 @@
 //! Writes the placed rows as the adapter's tables, and completes the certificate.
 
-use aureole_bn254::Fr;
-use aureole_circom_check::{self as check, Certificate, Source};
+use aureole_circom_check::{self as check, Certificate, Scalar, Source};
 use aureole_circom_tables::{
-    AddedWire, BITS, Bits, Cell, Element, Fixed, Layout, Packed, Pattern, Wire, bit_constraint,
+    AddedWire, BITS, Bits, Cell, Element, Fixed, Layout, Packed, Pattern, Prime, Wire,
+    bit_constraint,
 };
-use ff::{Field as _, PrimeField as _};
+use aureole_ir::{Field, FieldElement};
 use rustc_hash::FxHashMap;
 
 use crate::rows::{Bit, Placed};
@@ -22,14 +22,14 @@ pub(crate) struct Coefficients {
 
 impl Default for Coefficients {
     fn default() -> Self {
-        let values = Vec::from([0_u64, 1, 2].map(|small| Fr::from(small).to_repr()));
+        let values = Vec::from([0, 1, 2].map(|small| FieldElement::from_limbs([small, 0, 0, 0]).0));
         let indices = values.iter().copied().zip(0..).collect();
         Self { values, indices }
     }
 }
 
 impl Coefficients {
-    pub(crate) fn index(&mut self, value: Fr) -> u32 {
+    pub(crate) fn index<F: Scalar>(&mut self, value: F) -> u32 {
         *self
             .indices
             .entry(value.to_repr())
@@ -40,13 +40,17 @@ impl Coefficients {
     }
 }
 
-pub(crate) fn encode(
-    mut system: System,
+pub(crate) fn encode<F: Scalar>(
+    mut system: System<F>,
     placed: Placed,
     mut coefficients: Coefficients,
 ) -> (Layout, Certificate) {
     let (cells, first_cells) = cells(&system, &placed);
     let layout = Layout {
+        prime: match F::FIELD {
+            Field::Bls12381Scalar => Prime::Bls12381,
+            _ => Prime::Bn128,
+        },
         k: placed.k(),
         width: placed.width,
         circom_wires: system.circom_wires,
@@ -68,7 +72,7 @@ pub(crate) fn encode(
             .chain(placed.constraints)
             .map(|(fact, rows)| Source {
                 fact,
-                factor: Fr::ONE,
+                factor: F::ONE.element(),
                 constraint: SUM,
                 rows,
             }),
@@ -102,7 +106,7 @@ fn fixed(placed: &Placed) -> Fixed {
 }
 
 /// All cells, and the first cell of each wire that has one.
-fn cells(system: &System, placed: &Placed) -> (Vec<Cell>, Vec<(Wire, check::Cell)>) {
+fn cells<F: Scalar>(system: &System<F>, placed: &Placed) -> (Vec<Cell>, Vec<(Wire, check::Cell)>) {
     let width = placed.width as u32;
     let mut first_cells = Vec::new();
     let mut last_cell_of_wire = vec![None; system.wires() as usize];
@@ -131,7 +135,7 @@ fn cells(system: &System, placed: &Placed) -> (Vec<Cell>, Vec<(Wire, check::Cell
     ((0..).zip(wires).map(cell).collect(), first_cells)
 }
 
-fn added_wires(system: &System, coefficients: &mut Coefficients) -> Vec<AddedWire> {
+fn added_wires<F: Scalar>(system: &System<F>, coefficients: &mut Coefficients) -> Vec<AddedWire> {
     let mut last = 0;
     let mut added = Vec::new();
     for definition in &system.added {
@@ -151,7 +155,7 @@ fn step(last: &mut u32, next: u32) -> i32 {
 }
 
 /// Each check of a bit as a multiple of the gate's constraint on its cell.
-fn bit_sources(system: &System, placed: &Placed) -> Vec<Source> {
+fn bit_sources<F: Scalar>(system: &System<F>, placed: &Placed) -> Vec<Source> {
     let mut sources = Vec::new();
     for fact in system.ids() {
         let polynomial = system.get(fact);
@@ -164,9 +168,9 @@ fn bit_sources(system: &System, placed: &Placed) -> Vec<Source> {
             sources.push(Source {
                 fact,
                 factor: if is_doubled {
-                    square * Fr::TWO_INV
+                    (square * F::TWO_INV).element()
                 } else {
-                    square
+                    square.element()
                 },
                 constraint: bit_constraint(placed.width, cell.into()),
                 rows: row..row + 1,

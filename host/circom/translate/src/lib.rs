@@ -24,8 +24,9 @@ mod tests;
 use std::collections::BTreeMap;
 use std::io::BufRead;
 
-use aureole_circom_check::{Certificate, R1cs};
+use aureole_circom_check::{Certificate, R1cs, Scalar};
 use aureole_circom_tables::{Layout, Packed, Tables};
+use aureole_ir::Field;
 
 pub use link::ModuleError;
 pub use signals::SymError;
@@ -94,10 +95,10 @@ pub fn translate(sources: Sources<'_>, progress: &dyn Fn(&str)) -> Result<Transl
     let circom = circom.map_err(Error::Module)?;
     signals.names.templates = circom.template_names();
 
-    progress("simplifying the constraints");
-    let system = passes::simplify(r1cs);
-    progress("placing the rows");
-    let (layout, certificate) = lay_out(system, r1cs);
+    let (layout, certificate) = match r1cs.field {
+        Field::Bls12381Scalar => lower::<bls12_381::Scalar>(r1cs, progress),
+        _ => lower::<aureole_bn254::Fr>(r1cs, progress),
+    };
 
     progress("linking");
     let tables = Tables {
@@ -124,7 +125,14 @@ pub fn translate(sources: Sources<'_>, progress: &dyn Fn(&str)) -> Result<Transl
     })
 }
 
-fn lay_out(system: System, r1cs: &R1cs) -> (Layout, Certificate) {
+fn lower<F: Scalar>(r1cs: &R1cs, progress: &dyn Fn(&str)) -> (Layout, Certificate) {
+    progress("simplifying the constraints");
+    let system = passes::simplify::<F>(r1cs);
+    progress("placing the rows");
+    lay_out(system, r1cs)
+}
+
+fn lay_out<F: Scalar>(system: System<F>, r1cs: &R1cs) -> (Layout, Certificate) {
     let mut coefficients = encode::Coefficients::default();
     let placed = rows::place(&system, r1cs.public_signals(), &mut coefficients);
     encode::encode(system, placed, coefficients)

@@ -1,9 +1,7 @@
 //! Polynomials in wires, with only the monomials that the gate has.
 
-use aureole_bn254::Fr;
-use aureole_circom_check::{Combination, Term};
+use aureole_circom_check::{Combination, Scalar, Term};
 use aureole_circom_tables::{Element, Wire};
-use ff::{Field as _, PrimeField as _};
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
@@ -19,14 +17,14 @@ pub(crate) enum Monomial {
 
 /// Terms sorted by their monomials, each with a coefficient other than zero.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Polynomial(Vec<(Monomial, Fr)>);
+pub(crate) struct Polynomial<F>(Vec<(Monomial, F)>);
 
 /// A polynomial up to a constant factor, as the key of a map.
 pub(crate) type Direction = Vec<(Monomial, Element)>;
 
 /// An inversion costs 400 multiplications, and a circuit has few different coefficients.
 #[derive(Default)]
-pub(crate) struct Inverses(FxHashMap<Element, Fr>);
+pub(crate) struct Inverses<F>(FxHashMap<Element, F>);
 
 impl Monomial {
     /// Its factors. A fifth power has its wire once.
@@ -65,8 +63,8 @@ impl Monomial {
     }
 }
 
-impl FromIterator<(Monomial, Fr)> for Polynomial {
-    fn from_iter<I: IntoIterator<Item = (Monomial, Fr)>>(terms: I) -> Self {
+impl<F: Scalar> FromIterator<(Monomial, F)> for Polynomial<F> {
+    fn from_iter<I: IntoIterator<Item = (Monomial, F)>>(terms: I) -> Self {
         let mut terms = Vec::from_iter(terms);
         // The stable sort merges sorted runs in linear time.
         terms.sort_by_key(|&(monomial, _)| monomial);
@@ -77,28 +75,28 @@ impl FromIterator<(Monomial, Fr)> for Polynomial {
             }
             is_same
         });
-        terms.retain(|&(_, coefficient)| coefficient != Fr::ZERO);
+        terms.retain(|&(_, coefficient)| coefficient != F::ZERO);
         terms.shrink_to_fit();
         Self(terms)
     }
 }
 
-impl From<Combination<'_>> for Polynomial {
+impl<F: Scalar> From<Combination<'_>> for Polynomial<F> {
     fn from(combination: Combination<'_>) -> Self {
         let term = |(wire, coefficient)| match wire {
-            0 => (Monomial::One, coefficient),
-            _ => (Monomial::Wire(wire), coefficient),
+            0 => (Monomial::One, F::of(&coefficient)),
+            _ => (Monomial::Wire(wire), F::of(&coefficient)),
         };
         combination.terms().map(term).collect()
     }
 }
 
-impl Polynomial {
-    pub(crate) fn constant(value: Fr) -> Self {
+impl<F: Scalar> Polynomial<F> {
+    pub(crate) fn constant(value: F) -> Self {
         Self::from_iter([(Monomial::One, value)])
     }
 
-    pub(crate) fn terms(&self) -> &[(Monomial, Fr)] {
+    pub(crate) fn terms(&self) -> &[(Monomial, F)] {
         &self.0
     }
 
@@ -111,14 +109,14 @@ impl Polynomial {
     }
 
     /// The terms without the constant.
-    pub(crate) fn variable_terms(&self) -> &[(Monomial, Fr)] {
+    pub(crate) fn variable_terms(&self) -> &[(Monomial, F)] {
         match &*self.0 {
             [(Monomial::One, _), rest @ ..] => rest,
             all => all,
         }
     }
 
-    pub(crate) fn products(&self) -> &[(Monomial, Fr)] {
+    pub(crate) fn products(&self) -> &[(Monomial, F)] {
         let first = self
             .0
             .partition_point(|(monomial, _)| !monomial.is_product());
@@ -142,13 +140,13 @@ impl Polynomial {
     }
 
     /// Zero if it lacks the monomial.
-    pub(crate) fn coefficient(&self, monomial: Monomial) -> Fr {
+    pub(crate) fn coefficient(&self, monomial: Monomial) -> F {
         let found = self.0.binary_search_by_key(&monomial, |term| term.0);
-        found.map_or(Fr::ZERO, |index| self.0[index].1)
+        found.map_or(F::ZERO, |index| self.0[index].1)
     }
 
     pub(crate) fn has_term(&self, wire: Wire) -> bool {
-        self.coefficient(Monomial::Wire(wire)) != Fr::ZERO
+        self.coefficient(Monomial::Wire(wire)) != F::ZERO
     }
 
     pub(crate) fn has_factor(&self, wire: Wire) -> bool {
@@ -169,18 +167,18 @@ impl Polynomial {
         }
     }
 
-    pub(crate) fn scaled(&self, factor: Fr) -> Self {
+    pub(crate) fn scaled(&self, factor: F) -> Self {
         self.scaled_terms(factor).collect()
     }
 
-    fn scaled_terms(&self, factor: Fr) -> impl Iterator<Item = (Monomial, Fr)> {
+    fn scaled_terms(&self, factor: F) -> impl Iterator<Item = (Monomial, F)> {
         self.0
             .iter()
             .map(move |&(monomial, coefficient)| (monomial, coefficient * factor))
     }
 
     /// `self + factor * other`
-    pub(crate) fn plus(&self, factor: Fr, other: &Self) -> Self {
+    pub(crate) fn plus(&self, factor: F, other: &Self) -> Self {
         self.0
             .iter()
             .copied()
@@ -200,7 +198,7 @@ impl Polynomial {
     }
 
     /// The wire's value where this polynomial is zero. The wire must be a term, and no factor.
-    pub(crate) fn solved_for(&self, wire: Wire, inverses: &mut Inverses) -> Self {
+    pub(crate) fn solved_for(&self, wire: Wire, inverses: &mut Inverses<F>) -> Self {
         let factor = -inverses.of(self.coefficient(Monomial::Wire(wire)));
         self.scaled_terms(factor)
             .filter(|term| term.0 != Monomial::Wire(wire))
@@ -243,8 +241,8 @@ impl Polynomial {
 
     /// In the form that the check takes.
     pub(crate) fn for_certificate(&self) -> Vec<Term> {
-        let term = |&(monomial, coefficient): &(Monomial, Fr)| Term {
-            coefficient,
+        let term = |&(monomial, coefficient): &(Monomial, F)| Term {
+            coefficient: coefficient.element(),
             wires: match monomial {
                 Monomial::Fifth(wire) => [wire; 5],
                 _ => std::array::from_fn(|index| monomial.wires().get(index).copied().unwrap_or(0)),
@@ -254,22 +252,21 @@ impl Polynomial {
     }
 }
 
-impl Inverses {
+impl<F: Scalar> Inverses<F> {
     /// Zero for zero.
-    pub(crate) fn of(&mut self, value: Fr) -> Fr {
-        if value == Fr::ONE || value == -Fr::ONE {
+    pub(crate) fn of(&mut self, value: F) -> F {
+        if value == F::ONE || value == -F::ONE {
             return value;
         }
-        let invert = || value.invert().unwrap_or(Fr::ZERO);
+        let invert = || value.invert().unwrap_or(F::ZERO);
         *self.0.entry(value.to_repr()).or_insert_with(invert)
     }
 
     /// Equal for terms that differ by a constant factor.
-    pub(crate) fn direction(&mut self, terms: &[(Monomial, Fr)]) -> Direction {
-        let factor = self.of(terms.last().map_or(Fr::ONE, |last| last.1));
-        let scaled = |&(monomial, coefficient): &(Monomial, Fr)| {
-            (monomial, (coefficient * factor).to_repr())
-        };
+    pub(crate) fn direction(&mut self, terms: &[(Monomial, F)]) -> Direction {
+        let factor = self.of(terms.last().map_or(F::ONE, |last| last.1));
+        let scaled =
+            |&(monomial, coefficient): &(Monomial, F)| (monomial, (coefficient * factor).to_repr());
         terms.iter().map(scaled).collect()
     }
 }

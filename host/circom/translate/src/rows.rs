@@ -2,9 +2,8 @@
 
 use std::ops::Range;
 
-use aureole_bn254::Fr;
+use aureole_circom_check::Scalar;
 use aureole_circom_tables::{BITS, Bits, CARRY, Pattern, TERMS, WIDTH_MAX, Wire};
-use ff::Field as _;
 use smallvec::SmallVec;
 
 use crate::cover::{Cover, Group};
@@ -63,8 +62,8 @@ struct Loose {
 }
 
 /// Takes the fewest rows after padding to 2^k, because those decide the prover's time, and then the fewest columns.
-pub(crate) fn place(
-    system: &System,
+pub(crate) fn place<F: Scalar>(
+    system: &System<F>,
     public_signals: u32,
     coefficients: &mut Coefficients,
 ) -> Placed {
@@ -79,8 +78,8 @@ pub(crate) fn place(
 }
 
 impl Placed {
-    fn new(
-        system: &System,
+    fn new<F: Scalar>(
+        system: &System<F>,
         public_signals: u32,
         width: usize,
         coefficients: &mut Coefficients,
@@ -98,7 +97,7 @@ impl Placed {
         for wire in 1..=public_signals {
             let mut row = Row::default();
             row.cells[0] = wire;
-            row.fixed[linear_column(0)] = coefficients.index(Fr::ONE);
+            row.fixed[linear_column(0)] = coefficients.index(F::ONE);
             placed.rows.push(row);
         }
         for id in system.ids() {
@@ -134,7 +133,11 @@ impl Placed {
         row.cells.iter().all(|&wire| wire == 0 || self.is_bit(wire))
     }
 
-    fn add_constraint(&mut self, polynomial: &Polynomial, coefficients: &mut Coefficients) {
+    fn add_constraint<F: Scalar>(
+        &mut self,
+        polynomial: &Polynomial<F>,
+        coefficients: &mut Coefficients,
+    ) {
         let terms = polynomial.terms();
         let cover = Cover::of(polynomial);
         let mut terms_of_group = vec![SmallVec::<(Monomial, u32), 8>::new(); cover.groups.len()];
@@ -163,7 +166,7 @@ impl Placed {
         let last = self.rows.len() - 1;
         self.rows[last].fixed[0] = coefficients.index(polynomial.coefficient(Monomial::One));
         for row in &mut self.rows[first + 1..] {
-            row.fixed[CARRY] = coefficients.index(Fr::ONE);
+            row.fixed[CARRY] = coefficients.index(F::ONE);
         }
     }
 

@@ -3,10 +3,8 @@
 //! There are three changes: a new wire with its definition, a multiple of one constraint added to another, and a wire
 //! that is solved for and substituted everywhere. Each keeps the R1CS's solutions, and only these.
 
-use aureole_bn254::Fr;
-use aureole_circom_check::{R1cs, Step, Term};
+use aureole_circom_check::{R1cs, Scalar, Step, Term};
 use aureole_circom_tables::Wire;
-use ff::Field as _;
 use smallvec::SmallVec;
 
 use crate::cover;
@@ -18,9 +16,9 @@ pub(crate) type Id = u32;
 /// The passes leave a longer constraint as it is: to change each of its terms would take quadratic time.
 pub(crate) const TERMS_MAX: usize = 1024;
 
-pub(crate) struct System {
+pub(crate) struct System<F> {
     /// Each must be zero. A constraint that was used up is empty.
-    constraints: Vec<Polynomial>,
+    constraints: Vec<Polynomial<F>>,
     costs: Vec<Option<i64>>,
     /// For each wire, the constraints in which it occurs, and perhaps some in which it once did.
     uses: Vec<SmallVec<Id, 4>>,
@@ -28,12 +26,12 @@ pub(crate) struct System {
     last_kept: Wire,
     pub(crate) circom_wires: Wire,
     /// The definition of each added wire.
-    pub(crate) added: Vec<Polynomial>,
+    pub(crate) added: Vec<Polynomial<F>>,
     /// In the order of their elimination.
     pub(crate) solutions: Vec<(Wire, Vec<Term>)>,
     /// In the order in which they were added. The check undoes them.
     pub(crate) steps: Vec<Step>,
-    pub(crate) inverses: Inverses,
+    pub(crate) inverses: Inverses<F>,
 }
 
 /// An added wire, and the constraint `wire - definition`.
@@ -43,7 +41,7 @@ pub(crate) struct Added {
     pub(crate) id: Id,
 }
 
-impl System {
+impl<F: Scalar> System<F> {
     /// A system in which each constraint of the R1CS is still empty.
     pub(crate) fn new(r1cs: &R1cs) -> Self {
         let last_input = u64::from(r1cs.public_signals()) + u64::from(r1cs.private_inputs);
@@ -71,7 +69,7 @@ impl System {
         0..self.constraints.len() as Id
     }
 
-    pub(crate) fn get(&self, id: Id) -> &Polynomial {
+    pub(crate) fn get(&self, id: Id) -> &Polynomial<F> {
         &self.constraints[id as usize]
     }
 
@@ -84,13 +82,13 @@ impl System {
         *self.costs[id as usize].get_or_insert_with(|| cover::cost(polynomial))
     }
 
-    pub(crate) fn set(&mut self, id: Id, polynomial: Polynomial) {
+    pub(crate) fn set(&mut self, id: Id, polynomial: Polynomial<F>) {
         self.note_uses(id, polynomial.wires());
         self.replace(id, polynomial, None);
     }
 
     /// As [`Self::set`], for a caller that has noted the new wires' uses.
-    pub(crate) fn replace(&mut self, id: Id, polynomial: Polynomial, cost: Option<i64>) {
+    pub(crate) fn replace(&mut self, id: Id, polynomial: Polynomial<F>, cost: Option<i64>) {
         self.constraints[id as usize] = polynomial;
         self.costs[id as usize] = cost;
     }
@@ -123,7 +121,7 @@ impl System {
     }
 
     /// Adds a wire that equals a linear combination.
-    pub(crate) fn add_wire(&mut self, definition: Polynomial) -> Added {
+    pub(crate) fn add_wire(&mut self, definition: Polynomial<F>) -> Added {
         let added = Added {
             wire: self.wires(),
             id: self.ids().end,
@@ -131,14 +129,14 @@ impl System {
         self.uses.push(SmallVec::new());
         self.constraints.push(Polynomial::default());
         self.costs.push(None);
-        let wire = Polynomial::from_iter([(Monomial::Wire(added.wire), Fr::ONE)]);
-        self.set(added.id, wire.plus(-Fr::ONE, &definition));
+        let wire = Polynomial::from_iter([(Monomial::Wire(added.wire), F::ONE)]);
+        self.set(added.id, wire.plus(-F::ONE, &definition));
         self.added.push(definition);
         added
     }
 
     /// Records that `factor` times the constraint `other` was added to the constraint `id`.
-    pub(crate) fn note_sum(&mut self, id: Id, other: Id, factor: &Polynomial) {
+    pub(crate) fn note_sum(&mut self, id: Id, other: Id, factor: &Polynomial<F>) {
         self.steps.push(Step {
             fact: id,
             other,
@@ -147,13 +145,13 @@ impl System {
     }
 
     /// Removes the constraint that gave a wire's solution. No other constraint may have the wire any more.
-    pub(crate) fn eliminate(&mut self, wire: Wire, pivot: Id, solution: &Polynomial) {
+    pub(crate) fn eliminate(&mut self, wire: Wire, pivot: Id, solution: &Polynomial<F>) {
         self.replace(pivot, Polynomial::default(), Some(0));
         self.uses[wire as usize] = SmallVec::new();
         self.solutions.push((wire, solution.for_certificate()));
     }
 
-    pub(crate) fn solve(&mut self, pivot: Id, wire: Wire) -> Polynomial {
+    pub(crate) fn solve(&mut self, pivot: Id, wire: Wire) -> Polynomial<F> {
         self.constraints[pivot as usize].solved_for(wire, &mut self.inverses)
     }
 }

@@ -6,12 +6,12 @@ mod files;
 mod mutants;
 
 use aureole_bn254::Fr;
-use aureole_circom_check::{Certificate, CheckError, R1cs, check};
+use aureole_circom_check::{Certificate, CheckError, R1cs, Scalar, check};
 use aureole_circom_tables::{Layout, PublicSignal};
 use aureole_ir::{CheckedCircuit, Circuit, Limits, Witness};
-use ff::{Field as _, PrimeField as _};
+use ff::Field as _;
 
-use self::builder::Builder;
+use self::builder::{Builder, BuilderOver};
 use crate::system::System;
 
 /// A translation, without the module around it.
@@ -23,12 +23,12 @@ struct Lowered {
 }
 
 impl Lowered {
-    fn new(builder: &Builder) -> Self {
+    fn new<F: Scalar>(builder: &BuilderOver<F>) -> Self {
         let r1cs = builder.r1cs();
-        Self::of(crate::passes::simplify(&r1cs), r1cs)
+        Self::of(crate::passes::simplify::<F>(&r1cs), r1cs)
     }
 
-    fn of(system: System, r1cs: R1cs) -> Self {
+    fn of<F: Scalar>(system: System<F>, r1cs: R1cs) -> Self {
         let (layout, certificate) = crate::lay_out(system, &r1cs);
         let public = (r1cs.public_signals() > 0).then(|| PublicSignal {
             name: "out".to_owned(),
@@ -48,7 +48,7 @@ impl Lowered {
     }
 
     /// Whether the prover's own check accepts the cells for these values of the wires.
-    fn is_satisfied_by(&self, values: &[Fr]) -> bool {
+    fn is_satisfied_by<F: Scalar>(&self, values: &[F]) -> bool {
         let columns = self
             .layout
             .witness(|wire| values[wire as usize].to_repr())
@@ -58,7 +58,7 @@ impl Lowered {
             advice_rows: columns.iter().map(|column| column.len() as u32).collect(),
             advice_values: columns.concat().concat(),
             denominators: Vec::new(),
-            public_inputs: public.iter().flat_map(Fr::to_repr).collect(),
+            public_inputs: public.iter().flat_map(F::to_repr).collect(),
         };
         aureole_check::check(&checked(&self.circuit), &witness).is_ok()
     }
@@ -70,12 +70,24 @@ fn checked(circuit: &Circuit) -> CheckedCircuit {
 
 #[test]
 fn a_random_r1cs_is_implied_by_its_circuit_and_its_witness_satisfies_that() {
-    for seed in 0..400 {
-        let builder = Builder::random(seed);
-        let lowered = Lowered::new(&builder);
-        assert_eq!(lowered.check(), Ok(()), "seed {seed}");
-        assert!(lowered.is_satisfied_by(&builder.values), "seed {seed}");
+    fn over<F: Scalar>(seeds: std::ops::Range<u64>) {
+        let builders = seeds.map(BuilderOver::<F>::random);
+        for (index, builder) in builders.chain([BuilderOver::for_every_pass()]).enumerate() {
+            let lowered = Lowered::new(&builder);
+            assert_eq!(lowered.circuit.field, F::FIELD);
+            assert_eq!(lowered.check(), Ok(()), "circuit {index}");
+            assert!(lowered.is_satisfied_by(&builder.values), "circuit {index}");
+        }
     }
+    over::<Fr>(0..400);
+    over::<bls12_381::Scalar>(400..600);
+}
+
+#[test]
+fn a_circuit_over_one_prime_does_not_pass_for_an_r1cs_over_the_other() {
+    let mut lowered = Lowered::new(&Builder::with_long_sum(1));
+    lowered.r1cs = BuilderOver::<bls12_381::Scalar>::with_long_sum(1).r1cs();
+    assert!(matches!(lowered.check(), Err(CheckError::Circuit(_))));
 }
 
 #[test]
@@ -116,5 +128,10 @@ fn translation_1_gives_the_circuits_that_it_always_gave() {
             "125c8b655c110f5b",
             "2502c932acc61a82"
         ]
+    );
+    let over_bls12_381 = Lowered::new(&BuilderOver::<bls12_381::Scalar>::for_every_pass());
+    assert_eq!(
+        over_bls12_381.circuit.digest().to_string()[..16],
+        *"1e0550d0aa73a661"
     );
 }

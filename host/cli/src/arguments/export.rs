@@ -10,7 +10,7 @@ use crate::commands::plugin::source::Source;
 ///
 /// With that file, a recipient verifies proof files that lack the circuit, as `aureole prove --small` writes them.
 /// PATH is a component, a crate, a whole proof file or a bundle's folder. Otherwise it is a plugin or a circuit of the
-/// node. The circuit must be over BN254.
+/// node. The circuit must be over BN254 or BLS12-381.
 #[derive(Debug, Args)]
 #[command(mut_arg("path", |path| path.help("A component, a crate, a proof, or the node's plugin or circuit")))]
 pub(crate) struct Export {

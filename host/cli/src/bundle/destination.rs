@@ -20,7 +20,7 @@ pub(crate) struct Destination {
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
     /// Leave the circuit out of --file, which then has a few kilobytes. The recipient needs the key file of `aureole
-    /// verifying-key export`. For circuits over BN254
+    /// verifying-key export`. For circuits over BN254 or BLS12-381
     #[arg(long, requires = "file", conflicts_with = "out")]
     small: bool,
 }

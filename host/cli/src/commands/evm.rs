@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use anyhow::{Context as _, ensure};
 use aureole_client::{ceremony, rest::CheckReport};
 use aureole_ir::CheckedCircuit;
-use aureole_kzg::{Error, Halo2Kzg, Params, ParamsDir, ParamsSource as _, supports};
+use aureole_kzg::{Curve, Error, Halo2Kzg, Params, ParamsDir, ParamsSource as _, supports};
 use aureole_proof_file::ProofFile;
 use aureole_prover::{Backend as _, KeyDigest, StoredKey};
 
@@ -70,8 +70,8 @@ pub(super) fn params_of_bundle(
     let params = params_for(circuit);
     let is_known = |params: &Arc<Params>| params.digest().to_string() == made_with.params_digest;
     if !params.as_ref().is_ok_and(is_known) && circuit.shape().k <= FORGEABLE_K_MAX {
-        supports(circuit)?;
-        let forgeable = Params::make_forgeable(circuit.shape().k)?.digest();
+        let forgeable =
+            Params::make_forgeable_over(Curve::of(circuit.circuit())?, circuit.shape().k)?.digest();
         ensure!(
             forgeable.to_string() != made_with.params_digest,
             "the node that made the proof was started with `--unsafe-setup`: anybody can forge such proofs"
@@ -90,8 +90,9 @@ pub(super) fn params_of_bundle(
 /// The fingerprint that a proof names, if this user has imported that ceremony and so trusts it.
 pub(super) fn trusted_ceremonies(file: &ProofFile) -> Vec<String> {
     let named = file.params.as_ref().and_then(ceremony::trusted);
-    let is_imported =
-        |name: &String| imported_and_kept().is_ok_and(|dir| dir.get_of(Some(name), 1).is_ok());
+    let is_imported = |name: &String| {
+        imported_and_kept().is_ok_and(|dir| name.parse().and_then(|name| dir.load(name, 1)).is_ok())
+    };
     Vec::from_iter(named.filter(is_imported))
 }
 

@@ -102,7 +102,7 @@ pub(crate) async fn prove(
         circuit_digest: &recording.circuit.digest().to_string(),
         key_digest: &prepared.key_digest,
     };
-    let presentation = crate::statement::presentation_of(&recorded);
+    let presentation = recorded.presentation();
     key.note(&presentation);
 
     let mut manifest = Manifest::new(

@@ -33,7 +33,7 @@ pub(crate) enum Params {
             hide_env_values = true
         )]
         mirror: Option<String>,
-        /// Download the files of this ceremony instead
+        /// Download the files of this ceremony instead, which is the default over BLS12-381
         #[cfg(feature = "midnight")]
         #[arg(long, value_name = "NAME", value_parser = ["midnight"])]
         ceremony: Option<String>,
@@ -41,7 +41,7 @@ pub(crate) enum Params {
     /// Check a ceremony's file and keep its parameters for later commands
     ///
     /// FILE is a .ptau file, or parameters as halo2 writes them, of one of `aureole params ceremonies`.
-    /// It may also be one of Midnight's files `bls_midnight_2pK`.
+    /// Over BLS12-381, those are Midnight's files `bls_midnight_2pK`.
     /// Parameters for 2^K rows also serve all smaller circuits.
     Import {
         /// The ceremony's file
@@ -78,13 +78,10 @@ pub(crate) async fn run(context: &Context, verb: &Params) -> anyhow::Result<()> 
             k,
             mirror,
             ceremony: Some(_),
-        } => midnight::fetch(context, *k, mirror.as_deref()).await,
-        #[cfg(feature = "midnight")]
-        Params::Import {
-            file,
-            k,
-            trust: None,
-        } if midnight::is_its_file(file) => midnight::import(context, file, *k),
+        } => show(
+            context,
+            &midnight::fetch(context, *k, mirror.as_deref()).await?,
+        ),
         Params::Fetch { k, mirror, .. } => {
             let mirror = mirror.as_deref().unwrap_or("https://circom.info");
             show(context, &fetch::run(context, *k, mirror).await?)
@@ -106,8 +103,6 @@ pub(crate) async fn run(context: &Context, verb: &Params) -> anyhow::Result<()> 
                 );
                 (document(&stored), line)
             });
-            #[cfg(feature = "midnight")]
-            let listed = listed.chain(midnight::list()?);
             let (documents, lines): (Vec<Value>, Vec<String>) = listed.unzip();
             print::result(context.output, &json!({"params": documents}), |_| {
                 lines.iter().for_each(print::line);
@@ -139,6 +134,7 @@ fn show(context: &Context, stored: &StoredParams) -> anyhow::Result<()> {
         let name = stored.ceremony;
         print::line(format_args!("parameters  {}", stored.digest));
         print::line(format_args!("for         {}", served(stored.k)));
+        print::line(format_args!("curve       {}", stored.curve));
         print::line(format_args!("ceremony    {}", title(name)));
         if let Some(known) = name.known() {
             print::line(format_args!("known by    {}", known.known_by));
@@ -154,9 +150,10 @@ fn show(context: &Context, stored: &StoredParams) -> anyhow::Result<()> {
 }
 
 fn ceremonies(context: &Context) -> anyhow::Result<()> {
-    let documents = CEREMONIES.each_ref().map(|known| {
+    let documents = CEREMONIES.iter().map(|known| {
         json!({
             "name": known.name,
+            "curve": known.curve.to_string(),
             "title": known.title,
             "files": known.files,
             "fingerprint": known.fingerprint,
@@ -164,14 +161,19 @@ fn ceremonies(context: &Context) -> anyhow::Result<()> {
             "provenance_only": known.provenance_only,
         })
     });
-    print::result(context.output, &json!({"ceremonies": documents}), |_| {
-        for known in &CEREMONIES {
-            print::line(format_args!("{}  {}", known.name, known.title));
-            print::line(format_args!("  files        {}", known.files));
-            print::line(format_args!("  fingerprint  {}", known.fingerprint));
-            print::line(format_args!("  known by     {}", known.known_by));
-        }
-    })
+    print::result(
+        context.output,
+        &json!({"ceremonies": Vec::from_iter(documents)}),
+        |_| {
+            for known in CEREMONIES {
+                print::line(format_args!("{}  {}", known.name, known.title));
+                print::line(format_args!("  curve        {}", known.curve));
+                print::line(format_args!("  files        {}", known.files));
+                print::line(format_args!("  fingerprint  {}", known.fingerprint));
+                print::line(format_args!("  known by     {}", known.known_by));
+            }
+        },
+    )
 }
 
 fn fingerprint(digits: &str) -> Result<CeremonyName, &'static str> {
@@ -190,6 +192,7 @@ fn document(stored: &StoredParams) -> Value {
     json!({
         "digest": stored.digest.to_string(),
         "k": stored.k,
+        "curve": stored.curve.to_string(),
         "file": stored.path,
         "ceremony": title(stored.ceremony),
         "ceremony_name": stored.ceremony.to_string(),

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
 use aureole_ir::{Annotations, Witness};
+use aureole_proof_file::Presentation;
 use aureole_prover::K_MAX;
 use aureole_runtime::Description;
 use aureole_store::Secret;
@@ -31,6 +32,14 @@ pub(crate) struct Recorded {
 // === impl Recorded ===
 
 impl Recorded {
+    /// How the plugin wants its public inputs shown and compared.
+    pub(crate) fn presentation(&self) -> Presentation {
+        let description = self.description();
+        let inputs = description.public_inputs.iter();
+        Presentation::of_schema(&description.params_schema)
+            .with_signals(inputs.map(|it| (&*it.name, &*it.summary)))
+    }
+
     /// Records the circuit of a component, to look at it.
     pub(crate) async fn open(
         context: &Context,

@@ -6,8 +6,8 @@ import {App} from "../src/App.sol";
 import {%VERIFIER%} from "../src/Verifier.sol";
 
 contract AppTest {
-    /// The modulus of BN254's scalar field.
-    uint256 private constant MODULUS = 0x30644e72e131a029b85045b68181585d2833e84879b9709143e1f593f0000001;
+    /// The modulus of the circuit's field.
+    uint256 private constant MODULUS = %MODULUS%;
 
     App private app;
     uint256[] private publicInputs;

@@ -15,28 +15,31 @@ Field = Literal["pasta", "bn254"]
 Element = Union[SupportsIndex, str, Bytes]
 """A number below the modulus: an integer, decimal digits, `0x` and hex digits, or big-endian bytes."""
 
-# The base field of Pallas, and the scalar field of BN254.
+# The base field of Pallas, and the scalar fields of BN254 and BLS12-381.
 MODULI = {
     "pasta": 0x40000000000000000000000000000000224698FC094CF91B992D30ED00000001,
     "bn254": 0x30644E72E131A029B85045B68181585D2833E84879B9709143E1F593F0000001,
+    "bls12-381": 0x73EDA753299D7D483339D80809A1D80553BDA402FFFE5BFEFFFFFFFF00000001,
 }
 
 # 64 decimal digits could be hexadecimal, and so could digits after a zero. 2^256 has 78 digits.
 NOTATION = re.compile(r"0x[0-9a-fA-F]{1,64}|0|(?![0-9]{64}$)[1-9][0-9]{0,77}")
 
 
-def to_element(value: Element, *, field: Field = "pasta") -> str:
+def to_element(value: Element, *, field: Field | Literal["bls12-381"] = "pasta") -> str:
     """Checks an element, and writes it as a node writes public inputs."""
-    return to_hex(element_of(value, field_of(field), "value"))
+    return to_hex(element_of(value, field if field == "bls12-381" else field_of(field), "value"))
 
 
 def field_of(name: Field) -> Field:
+    if str(name) == "bls12-381":
+        raise ValueError("field: this package has no hash over bls12-381, so take a port of your circuit's")
     if name not in tuple(MODULI):
         raise ValueError('field: must be "pasta" or "bn254"')
     return name
 
 
-def element_of(value: Any, field: Field, place: str) -> int:
+def element_of(value: Any, field: str, place: str) -> int:
     number = natural_of(value, place)
     if number >= MODULI[field]:
         largest = to_hex(MODULI[field] - 1)

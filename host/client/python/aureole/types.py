@@ -130,6 +130,10 @@ class BillLine(Document):
     """Tasks that failed."""
     failed_processor_ms: int
     """The processor time of the attempts with which tasks failed, in milliseconds."""
+    gpu_ms: int
+    """The clock time of those proofs on their GPU, in milliseconds."""
+    gpu_proofs: int
+    """The proofs that a GPU has made."""
     input_bytes: int
     """Bytes of the inputs of all those tasks."""
     plugin: str | None
@@ -231,6 +235,8 @@ class Circuit(Document):
     """The cost of the Ethereum contract that verifies its proofs. Missing if no contract can."""
     estimate: Any
     """The estimated memory for its keys and a proof."""
+    field: str | None
+    """The field of its public inputs: `pallas-base`, `bn254-scalar` or `bls12-381-scalar`."""
     gates: list[str]
     """The names of its gates."""
     id: str
@@ -580,6 +586,15 @@ class FileVerifyRequest(_FileVerifyRequestRequired, total=False):
     the elements of both in each value. An empty list is an error."""
     public_inputs: Mapping[str, Elements] | None
     """The values that some or all of the public inputs must have."""
+
+
+class Gpu(Document):
+    """One GPU of a worker."""
+
+    memory_bytes: int
+    """Its free memory when the worker started."""
+    name: str
+    """The card's model."""
 
 
 class Health(Document):
@@ -1005,6 +1020,8 @@ class Task(Document):
     """Id of its circuit."""
     deadline: str | None
     """Its deadline."""
+    device: str | None
+    """Where its proof was made: `gpu` or `cpu`."""
     erased_at: str | None
     """When it was erased. An erased task has no proof, public inputs, receipt or labels."""
     error: Problem | None
@@ -1447,6 +1464,8 @@ class WorkerInfo(Document):
     """The number of cores that it uses, while it is connected."""
     draining: bool
     """Whether it is draining: it finishes its tasks and accepts no more."""
+    gpus: list[Gpu]
+    """Its GPUs that have passed their test."""
     invalid_proofs: int
     """The number of its invalid proofs."""
     joined: bool

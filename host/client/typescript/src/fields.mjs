@@ -2,12 +2,13 @@
 
 import { bytesOf, hex } from "./encode.mjs";
 
-/** @typedef {keyof typeof MODULI} Field */
+/** @typedef {"pasta" | "bn254"} Field A field that has a hash here. */
 
-/** The base field of Pallas, and the scalar field of BN254. */
+/** The base field of Pallas, and the scalar fields of BN254 and BLS12-381. */
 export const MODULI = {
   pasta: 0x40000000000000000000000000000000224698fc094cf91b992d30ed00000001n,
   bn254: 0x30644e72e131a029b85045b68181585d2833e84879b9709143e1f593f0000001n,
+  "bls12-381": 0x73eda753299d7d483339d80809a1d80553bda402fffe5bfeffffffff00000001n,
 };
 
 /** 64 decimal digits could be hexadecimal, and so could digits after a zero. 2^256 has 78 digits. */
@@ -19,12 +20,14 @@ const NOTATION = /^(0x[0-9a-fA-F]{1,64}|0|(?![0-9]{64}$)[1-9][0-9]{0,77})$/;
  */
 export function fieldOf(name = "pasta") {
   if (name === "pasta" || name === "bn254") return name;
+  if (name === "bls12-381")
+    throw new RangeError("field: this package has no hash over bls12-381, so take a port of your circuit's own");
   throw new RangeError('field: must be "pasta" or "bn254"');
 }
 
 /**
  * @param {unknown} value
- * @param {Field} field
+ * @param {keyof typeof MODULI} field
  * @param {string} place
  */
 export function elementOf(value, field, place) {

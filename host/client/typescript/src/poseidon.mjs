@@ -26,7 +26,8 @@ export function poseidon(inputs, options) {
   const elements = listOf(inputs, "inputs").map((input, index) => elementOf(input, field, `inputs[${index}]`));
   if (elements.length === 0) throw new RangeError("inputs: must have at least one element");
   if (field === "bn254" && elements.length !== 2) {
-    const instead = "each width of circomlib's Poseidon is another hash, so take this one from poseidon-lite or circomlibjs";
+    const instead =
+      "each width of circomlib's Poseidon is another hash, so take this one from poseidon-lite or circomlibjs";
     throw new RangeError(`inputs: must have 2 elements over bn254, not ${elements.length}: ${instead}`);
   }
   return toHex(hash(elements, field));
@@ -48,7 +49,8 @@ export function merkleLeaf(leaf) {
  * @param {{ field?: string }} [options]
  */
 export function toElement(value, options) {
-  return toHex(elementOf(value, fieldOf(only(options, "field").field), "value"));
+  const { field } = only(options, "field");
+  return toHex(elementOf(value, field === "bls12-381" ? field : fieldOf(field), "value"));
 }
 
 /**

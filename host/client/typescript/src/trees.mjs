@@ -1,7 +1,7 @@
 /** The three kinds of Merkle tree that the SDK and the first-party plugins prove paths in. */
 
 import { hex, only } from "./encode.mjs";
-import { MODULI, elementOf, fieldOf, listOf, naturalOf, toHex } from "./fields.mjs";
+import { elementOf, fieldOf, listOf, MODULI, naturalOf, toHex } from "./fields.mjs";
 import { hash } from "./poseidon.mjs";
 
 /** An index has 32 bits in every circuit. */

@@ -33,7 +33,10 @@ test("the roots and paths are those of the vectors", () => {
   for (const { leaves, paths, ...options } of vectors.merkle_trees) compare(new MerkleTree(leaves, options), paths);
   for (const { leaves, paths, group_root: root, ...options } of vectors.lean_trees) {
     compare(new LeanTree(leaves, options), paths);
-    compare(new MemberGroup(leaves, options), paths.map((path) => ({ ...path, root })));
+    compare(
+      new MemberGroup(leaves, options),
+      paths.map((path) => ({ ...path, root })),
+    );
   }
   for (const { leaves, depth, root } of vectors.merkle_plugin) {
     assert.equal(new MerkleTree(leaves.map(merkleLeaf), { depth }).root, root);

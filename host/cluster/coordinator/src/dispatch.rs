@@ -2,7 +2,7 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
-use aureole_api::ceremony::MIDNIGHT;
+use aureole_api::ceremony::{MIDNIGHT, is_fingerprint};
 use aureole_api::internal::v1;
 use aureole_ledger::commands::FailAttempt;
 use aureole_ledger::{
@@ -98,7 +98,13 @@ impl Inner {
                 false => Vec::new(),
             };
             if let Some(backend) = backend {
-                files.retain(|file| (file.ceremony == MIDNIGHT) == (backend == MIDNIGHT));
+                files.retain(|file| match (backend.as_str(), file.ceremony == MIDNIGHT) {
+                    (MIDNIGHT, is_midnights) => is_midnights,
+                    ("kzg-bls12-381", is_midnights) => {
+                        is_midnights || is_fingerprint(&file.ceremony)
+                    }
+                    (_, is_midnights) => !is_midnights,
+                });
             }
             Some((work(state, attempt, allowance)?, lease.threads, files))
         });

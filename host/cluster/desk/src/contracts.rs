@@ -23,7 +23,7 @@ impl Handle<GetContract> for Desk {
             let backend = view.setup.as_ref().map_or("halo2-ipa", |it| &it.backend);
             let detail = format!(
                 "contracts cannot verify the proofs of circuit {circuit}: it is for {backend}, and they need \
-                 the Keccak transcript over BN254"
+                 the Keccak transcript over BN254 or BLS12-381"
             );
             return Err(Problem::new(codes::circuit::NO_CONTRACT, detail));
         }
@@ -109,9 +109,11 @@ impl Desk {
 
 /// Returns the field of a circuit's public inputs.
 pub(super) fn field(circuit: &rest::Circuit) -> Field {
-    match (&circuit.contract, &circuit.setup) {
+    let named = circuit.field.as_deref().and_then(Field::named);
+    // A report that 0.2.0 has stored names none, and its proof system decides.
+    named.unwrap_or(match (&circuit.contract, &circuit.setup) {
         (None, None) => Field::PallasBase,
         (_, Some(setup)) if setup.backend == "midnight" => Field::Bls12381Scalar,
         _ => Field::Bn254Scalar,
-    }
+    })
 }

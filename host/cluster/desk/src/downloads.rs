@@ -4,18 +4,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use aureole_api::{Problem, codes};
-use aureole_ir::Field;
 use aureole_ledger::{CircuitId, Digest, Role};
 use aureole_verbs::{Blob, Caller, DescribeSetup, DownloadComponent, DownloadSetup};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-use super::{
-    COMPONENT_BYTES_MAX, Desk, Handle, blocking, circuits::usable, contracts::field, storage,
-};
+use super::{COMPONENT_BYTES_MAX, Desk, Handle, blocking, circuits::usable, storage};
 
-/// A browser proves no larger circuit. The parameters then have 16 MiB over Pasta, and 32 MiB over BN254.
+/// A browser proves no larger circuit. The parameters then have 16 MiB over Pasta, 32 over BN254 and 48 over BLS12-381.
 const SETUP_K_MAX: u32 = 18;
 
 /// The cache is cleared above this size. All sizes of Pasta and of one ceremony have 96 MiB.
@@ -106,7 +103,11 @@ impl Desk {
             ))
         };
         let k = facts.k;
-        if field(&view) == Field::Bls12381Scalar {
+        if view
+            .setup
+            .as_ref()
+            .is_some_and(|it| it.backend == aureole_api::ceremony::MIDNIGHT)
+        {
             return refuse(&format!(
                 "is for Midnight: use the published file bls_midnight_2p{k}"
             ));

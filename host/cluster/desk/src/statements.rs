@@ -107,6 +107,7 @@ impl Desk {
                 Field::Bls12381Scalar => StatementField::Bls12381,
                 _ => StatementField::Pasta,
             },
+            has_contract: view.contract.is_some(),
             inputs: view.inputs,
             ceremony: ceremony::named(&view.params).map(str::to_owned),
             forgeable: view.is_forgeable(),

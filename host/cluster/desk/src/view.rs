@@ -127,6 +127,7 @@ impl Desk {
             circuit_digest: None,
             key_digest: None,
             verifying_key: None,
+            field: None,
             proof_bytes: None,
             shape: None,
             gates: Vec::new(),
@@ -159,6 +160,8 @@ impl Desk {
                 view.estimate = part(&report, "estimate")?;
                 view.contract = part(&report, "contract")?;
                 view.setup = part(&report, "setup")?;
+                view.field = part(&report, "field")?;
+                view.field = Some(super::contracts::field(&view).name().to_owned());
             }
         }
         Ok(view)

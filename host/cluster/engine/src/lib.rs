@@ -45,7 +45,7 @@ pub use message::{CircuitLimits, Prepared, Setup, Size, Stage};
 pub use phase::SecondPhase;
 pub use pipeline::{Pipeline, ProvedInput};
 pub use problem::{Problem, clean_problem, clean_problem_at};
-pub use process::ChildCommand;
+pub use process::{ChildCommand, quietly};
 pub use provers::{FileGroup, Proved, Provers, ProversConfig, Session, SharedFiles, Verdicts};
 pub use sandboxes::{Sandboxes, SandboxesConfig, SecondRun, Timed};
 pub use schemas::{SchemaProcesses, SchemaRefusal, SchemaVerdict, Subject};

@@ -25,6 +25,15 @@ use crate::message::{Reply, Request, Role, Stage, Start, Usage};
 use crate::processor_time;
 use crate::provers::CoreShare;
 
+tokio::task_local! {
+    static QUIET: ();
+}
+
+/// Runs the work without showing what plugins print for it.
+pub async fn quietly<T>(work: impl Future<Output = T>) -> T {
+    QUIET.scope((), work).await
+}
+
 /// How child processes are started: a program, and arguments before the child's kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChildCommand {
@@ -261,7 +270,9 @@ impl Process {
                     ) =>
                 {
                     // A closed standard error must not fail the proof.
-                    let _ = writeln!(std::io::stderr(), "plugin: {line}");
+                    if QUIET.try_get().is_err() {
+                        let _ = writeln!(std::io::stderr(), "plugin: {line}");
+                    }
                 }
                 answer => return Ok(answer),
             }

@@ -45,7 +45,8 @@ impl CircuitFiles {
 
     /// The leader serves neither Midnight's parameters nor those of an unsafe setup.
     pub(super) fn are_served(statement: &Statement) -> bool {
-        statement.field != StatementField::Bls12381 && !statement.forgeable
+        (statement.field != StatementField::Bls12381 || statement.has_contract)
+            && !statement.forgeable
     }
 
     /// Fetches the files that are missing or damaged. Calls `emptied` if it removes other circuits' files for that.
@@ -59,10 +60,8 @@ impl CircuitFiles {
         let (circuit, depot) = (statement.circuit, &self.depot);
         // Before the lock, because the leader may have to cut the file first.
         let setup = match statement.field {
-            StatementField::Bn254 => {
-                Some(relay.at_leader(caller, DescribeSetup { circuit }).await?)
-            }
-            _ => None,
+            StatementField::Pasta => None,
+            _ => Some(relay.at_leader(caller, DescribeSetup { circuit }).await?),
         };
         let _turn = self.downloading.lock().await;
         let stored = depot.list().await?;
@@ -105,7 +104,10 @@ impl CircuitFiles {
         let ceremony = statement
             .ceremony
             .as_deref()
-            .unwrap_or(CeremonyParams::DEFAULT);
+            .unwrap_or(match statement.field {
+                StatementField::Bls12381 => aureole_api::ceremony::MIDNIGHT,
+                _ => CeremonyParams::DEFAULT,
+            });
         Ok(fetch_ceremony(&self.ceremony_dir, &depot.clone().into(), ceremony, &digest).await?)
     }
 }

@@ -76,6 +76,9 @@ pub struct Statement {
     pub facts: CircuitFacts,
     /// The field of its public inputs.
     pub field: StatementField,
+    /// Whether a contract verifies its proofs. A leader of 0.2.0 does not say.
+    #[serde(default)]
+    pub has_contract: bool,
     /// Its public inputs, in order.
     pub public_inputs: Vec<PublicInput>,
     /// Those of them that a recipient of a proof file must compare. A leader of 0.2.0 names none.
@@ -99,7 +102,7 @@ pub enum StatementField {
     Pasta,
     /// For Ethereum.
     Bn254,
-    /// For Midnight.
+    /// For Midnight, or with a contract for circom's circuits.
     Bls12381,
 }
 

@@ -12,6 +12,9 @@ pub struct CircuitReport {
     pub circuit_digest: String,
     /// Identity of the verifying key.
     pub key_digest: KeyDigest,
+    /// The name of its field. The reports of 0.2.0 have none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub field: Option<String>,
     /// Rows, columns and degree.
     pub shape: Shape,
     /// The names of the gates.
@@ -107,6 +110,7 @@ impl CircuitReport {
         Self {
             circuit_digest: circuit.digest().to_string(),
             key_digest: facts.key_digest,
+            field: Some(circuit.circuit().field.name().to_owned()),
             shape: circuit.shape().clone(),
             gates: gates.map(|gate| gate.name.clone()).collect(),
             public_inputs: inputs.collect(),

@@ -44,7 +44,7 @@ macro_rules! over_field {
             aureole_ir::Field::PallasBase => $function::<pasta_curves::Fp>($($argument),*),
             #[cfg(feature = "evm")]
             aureole_ir::Field::Bn254Scalar => $function::<aureole_bn254::Fr>($($argument),*),
-            #[cfg(feature = "midnight")]
+            #[cfg(feature = "bls12-381")]
             aureole_ir::Field::Bls12381Scalar => $function::<bls12_381::Scalar>($($argument),*),
             #[allow(unreachable_patterns, reason = "only a build without some feature leaves a field")]
             field => Err($crate::check::malformed(

@@ -16,7 +16,7 @@ use snark_verifier::{
     },
 };
 
-use crate::{Error, values};
+use crate::{Error, Origin, Params, values};
 
 pub(crate) type Scheme = KzgAs<Bn256, Bdfg21>;
 pub(crate) type Limbs = LimbsEncoding<{ Accumulator::LIMBS }, { Accumulator::LIMB_BITS }>;
@@ -36,14 +36,23 @@ pub(crate) fn cells(circuit: &Circuit) -> Option<Vec<(usize, usize)>> {
 }
 
 /// Checks the accumulator in the public inputs of one witness, if the circuit declares one.
-pub(crate) fn decide(
+pub(crate) fn decide<O: Origin>(
+    circuit: &Circuit,
+    params: &Params<O>,
+    public_inputs: &[u8],
+) -> Result<(), Error> {
+    // Only a circuit over BN254 can declare one.
+    cells(circuit).map_or(Ok(()), |cells| {
+        decide_at(&cells, circuit, params.halo2(), public_inputs)
+    })
+}
+
+fn decide_at(
+    cells: &[(usize, usize)],
     circuit: &Circuit,
     params: &ParamsKZG<Bn256>,
     public_inputs: &[u8],
 ) -> Result<(), Error> {
-    let Some(cells) = cells(circuit) else {
-        return Ok(());
-    };
     let refusal = |detail: &str| {
         Error::Refused(Refusal {
             code: "witness.unsatisfied",

@@ -10,18 +10,19 @@ use aureole_backend::{
 use aureole_ir::{CheckedCircuit, Shape, Witness};
 
 use crate::{
-    Origin, ParamsSource, ProofFormat, ProvingKeys, SecondPhase, VerifyingKeys,
+    Curve, Origin, ParamsSource, ProofFormat, ProvingKeys, SecondPhase, VerifyingKeys,
     card::{Placement, RepeatableProof},
     confirm::FoldedKey,
     cost,
     warm::{WarmKey, contract, facts},
 };
 
-/// KZG over BN254, for contracts on Ethereum. Our prover makes the proofs, and stock halo2-axiom verifies.
+/// KZG over one curve, for contracts on Ethereum. Our prover makes the proofs, and upstream verifies.
 ///
 /// `S` says where the public parameters come from: [`crate::ParamsDir`] has those of a ceremony.
 #[derive(Debug)]
 pub struct Halo2Kzg<S: ParamsSource> {
+    curve: Curve,
     params: S,
     keys: KeyHolder<WarmKey<S::Origin>, VerifyingKeys<S::Origin>>,
     placement: Option<Placement>,
@@ -30,7 +31,7 @@ pub struct Halo2Kzg<S: ParamsSource> {
 // === impl Halo2Kzg ===
 
 impl<S: ParamsSource> Halo2Kzg<S> {
-    /// A backend with empty caches.
+    /// A backend over BN254 with empty caches.
     #[must_use]
     pub fn new(params: S, key_cache_bytes: u64) -> Self {
         Self::with_options(params, Options::new(key_cache_bytes))
@@ -40,9 +41,23 @@ impl<S: ParamsSource> Halo2Kzg<S> {
     #[must_use]
     pub fn with_options(params: S, options: Options) -> Self {
         Self {
+            curve: Curve::Bn254,
             params,
             keys: KeyHolder::new(options),
             placement: None,
+        }
+    }
+
+    /// The same backend for the circuits over another curve.
+    #[must_use]
+    pub fn over(self, curve: Curve) -> Self {
+        Self { curve, ..self }
+    }
+
+    fn supports(&self, circuit: &CheckedCircuit) -> Result<(), crate::Error> {
+        match Curve::of(circuit.circuit())? == self.curve {
+            true => Ok(()),
+            false => Err(crate::Error::backend_of(circuit.circuit())),
         }
     }
 
@@ -67,7 +82,7 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         circuit: &CheckedCircuit,
         prover: ProverKind,
     ) -> Result<(WarmKey<S::Origin>, u64), Error> {
-        crate::supports(circuit)?;
+        self.supports(circuit)?;
         let params = self.params.of(circuit)?;
         let file = self.keys.files.of(circuit, &params.digest().0);
         let placement = self
@@ -94,10 +109,10 @@ impl<S: ParamsSource> Halo2Kzg<S> {
     ) -> Result<Arc<VerifyingKeys<S::Origin>>, crate::Error> {
         let digest = circuit.digest();
         self.keys.verifying.get_or(digest, || {
-            crate::supports(circuit)?;
+            self.supports(circuit)?;
             let keys = match self.keys.stored.get(&digest) {
                 Some(stored) => VerifyingKeys::import(circuit, &stored, &self.params)?,
-                // Not the proving key's: stock halo2-axiom makes the key that judges our prover.
+                // Not the proving key's: upstream makes the key that judges our prover.
                 None => VerifyingKeys::new(Arc::new(circuit.clone()), self.params.of(circuit)?)?,
             };
             Ok((keys, cost::verifying_key_bytes(circuit.shape())))
@@ -119,11 +134,12 @@ impl<S: ParamsSource> Halo2Kzg<S> {
 
 impl<S: ParamsSource> Backend for Halo2Kzg<S> {
     fn name(&self) -> &'static str {
-        "halo2-kzg"
+        let facts = self.curve.facts();
+        facts.backend
     }
 
     fn cost(&self, shape: &Shape, witnesses: u32) -> Cost {
-        cost::cost(shape, witnesses, self.keys.options.prover)
+        cost::cost(self.curve, shape, witnesses, self.keys.options.prover)
     }
 
     fn keygen(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
@@ -135,7 +151,7 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
     }
 
     fn use_card(&mut self, card: Arc<dyn Card>) {
-        self.placement = Some(Placement::new(card));
+        self.placement = (self.curve == Curve::Bn254).then(|| Placement::new(card));
     }
 
     fn is_on_card(&self, circuit: &CheckedCircuit) -> bool {
@@ -158,7 +174,10 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
     }
 
     fn confirmed_key(&self, circuit: &CheckedCircuit) -> Result<Option<StoredKey>, Error> {
-        crate::supports(circuit)?;
+        self.supports(circuit)?;
+        if self.curve != Curve::Bn254 {
+            return self.export_key(circuit);
+        }
         // Held to the end, so that both keys share one reading of the file.
         let params = self.params.of(circuit)?;
         // First, so that its peak of memory is over before the proving key is made.
@@ -201,16 +220,15 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
     }
 
     fn decide(&self, circuit: &CheckedCircuit, public_inputs: &[u8]) -> Result<(), Error> {
-        let circuit = circuit.circuit();
-        if circuit.accumulator.is_some() {
-            let smallest = self.params.get_of(circuit.ceremony.as_deref(), 1)?;
-            crate::accumulator::decide(circuit, smallest.halo2(), public_inputs)?;
+        if circuit.circuit().accumulator.is_some() {
+            let smallest = self.params.smallest_of(circuit)?;
+            crate::accumulator::decide(circuit.circuit(), &smallest, public_inputs)?;
         }
         Ok(())
     }
 
     fn create_proof(&self, circuit: &CheckedCircuit, job: ProofJob<'_>) -> Result<Proof, Error> {
-        crate::supports(circuit)?;
+        self.supports(circuit)?;
         witness_count(circuit, job.witnesses.len())?;
         let (mut proof, stock) = (RepeatableProof::new(job.witnesses, job.second), job.stock);
         let make = |prover| self.new_keys(circuit, prover);
@@ -245,7 +263,7 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         witnesses: u32,
     ) -> Result<Option<Contract>, Error> {
         witness_count(circuit, witnesses as usize)?;
-        crate::supports(circuit)?;
+        self.supports(circuit)?;
         if ProofFormat::of(circuit) != ProofFormat::Evm {
             return Ok(None);
         }
@@ -280,17 +298,14 @@ impl From<crate::Error> for Error {
         match error {
             Kzg::Backend { found } => Self::Backend {
                 found,
-                expected: "halo2-kzg over bn254-scalar",
+                expected: "halo2-kzg over bn254-scalar, or kzg-bls12-381",
             },
             Kzg::K { k, max } => Self::K { k, min: 1, max },
             Kzg::Refused(refusal) => Self::Refused(refusal),
             Kzg::NonCanonical { what, index } => Self::NonCanonical { what, index },
             Kzg::Panicked { during, message } => Self::Panicked { during, message },
             Kzg::ProofLength { expected, found } => Self::ProofLength { expected, found },
-            Kzg::Halo2 { during, source } => Self::Halo2 {
-                during,
-                source: Box::new(source),
-            },
+            Kzg::Halo2 { during, source } => Self::Halo2 { during, source },
             Kzg::Prover(source) => Self::Halo2 {
                 during: "create_proof",
                 source: Box::new(source),
@@ -298,6 +313,7 @@ impl From<crate::Error> for Error {
             Kzg::Params { .. }
             | Kzg::NoParams { .. }
             | Kzg::NoCeremony { .. }
+            | Kzg::OtherCurve { .. }
             | Kzg::ParamsSize { .. } => Self::Params {
                 code: error.code(),
                 detail: error.to_string(),

@@ -26,7 +26,9 @@ use halo2_axiom::{
 use rand_core::OsRng;
 use rayon::prelude::*;
 
-use crate::{Error, halo2, keys::system_sha256, rebuild::run, stored::G1_BYTES};
+use crate::{Curve, Error, halo2, rebuild::run, stock::system_sha256};
+
+const G1_BYTES: usize = Curve::Bn254.facts().point_bytes;
 
 /// Rows of the sum under one lock: about 0.1 ms of work.
 const PART_ROWS: usize = 4096;
@@ -52,7 +54,7 @@ struct Folding<'a> {
 
 impl FoldedKey {
     pub(crate) fn new(circuit: &CheckedCircuit, params: &ParamsKZG<Bn256>) -> Result<Self, Error> {
-        let (rebuilt, compress) = halo2::rebuilt(circuit, params)?;
+        let (rebuilt, compress) = halo2::rebuilt(circuit)?;
         run("keygen_vk", || {
             let (mut sum, weights) = (
                 vec![Fr::ZERO; circuit.shape().rows as usize],
@@ -74,7 +76,7 @@ impl FoldedKey {
                 .iter()
                 .chain(key.permutation().commitments());
             let sum = key.get_domain().lagrange_from_vec(sum);
-            Ok(Self {
+            Ok::<_, halo2_axiom::plonk::Error>(Self {
                 system_sha256: system_sha256(&key),
                 weights: points.filter_map(weight).collect(),
                 commitment: params.commit_lagrange(&sum, Blind::default()),

@@ -1,6 +1,6 @@
 //! The verifier as a contract, for Ethereum and chains with the same precompiled contracts.
 //!
-//! snark-verifier writes straight-line code for one key. That code ignores bytes after a proof, and reduces
+//! Over BN254, snark-verifier writes straight-line code for one key. That code ignores bytes after a proof, and reduces
 //! each number modulo the field. So one public input would have several encodings, and a contract that
 //! marks inputs as spent could pay twice. Our checks at the start revert both.
 //!
@@ -8,6 +8,8 @@
 //! Solidity around the bytecode.
 
 mod assemble;
+#[cfg(feature = "bls12-381")]
+mod bls12_381;
 mod compact;
 mod cost;
 mod loops;
@@ -36,6 +38,7 @@ use crate::{
     accumulator::{self, Limbs, Scheme},
     proof::{ProofLayout, SCALAR_BYTES, length},
     rebuild::guard,
+    stock::StockKey,
 };
 
 /// The oldest version of `solc` that compiles the source.
@@ -142,15 +145,18 @@ impl<O: Origin> VerifyingKeys<O> {
 
     /// Writes the contract, with at most this many bytes of code if possible.
     fn contract_within(&self, witnesses: u32, most_bytes: u64) -> Result<Contract, Error> {
-        // Users compare deployed contracts with generated ones, so one that fits without loops must stay as it is.
-        let mut assembled = self
-            .code(witnesses, Inputs::OneByOne)?
-            .assemble(most_bytes)?;
-        if length(assembled.bytecode.len()) > most_bytes {
-            assembled = self
-                .code(witnesses, Inputs::InLoops)?
-                .assemble(most_bytes)?;
-        }
+        let assembled = match &*self.key {
+            StockKey::Bn254(_) => {
+                // Users compare deployed contracts with generated ones, so one that fits without loops must stay as it is.
+                let assemble = |form| self.code(witnesses, form)?.assemble(most_bytes);
+                match assemble(Inputs::OneByOne)? {
+                    fitting if length(fitting.bytecode.len()) <= most_bytes => fitting,
+                    _ => assemble(Inputs::InLoops)?,
+                }
+            }
+            #[cfg(feature = "bls12-381")]
+            StockKey::Bls12381(key) => bls12_381::verifier(self.circuit(), key, witnesses)?,
+        };
         let Assembled {
             program,
             bytecode,

@@ -7,14 +7,13 @@ use aureole_backend::{Cost, Estimate, ProverKind};
 use aureole_ir::Shape;
 use aureole_plonk::Footprint;
 
+use crate::Curve;
+
 /// What a process has resident besides what its circuit decides: code, stacks, the allocator's own.
 const PROCESS_BYTES: u64 = 34 << 20;
 
 /// Bytes of a field element.
 const ELEMENT: u64 = 32;
-
-/// Bytes of a point.
-const POINT: u64 = 64;
 
 /// Bytes of an expression's node, in all the copies that a key has of it.
 const NODE_BYTES: u64 = 192;
@@ -25,18 +24,18 @@ const KEYGEN_ELEMENTS: u64 = 5;
 /// MSMs of the opening argument.
 const OPENING: u64 = 2;
 
-/// Work is counted in Pasta's arithmetic, whose primes have many zero bits. BN254's takes so many percent of its time.
-const ARITHMETIC_PERCENT: u64 = 120;
-
-/// Stock halo2-axiom takes about so many times as long as our prover.
+/// Upstream takes about so many times as long as our prover.
 const STOCK_SLOWER: u64 = 3;
 
 /// Estimates memory and time for a proof of so many witnesses.
-pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
+pub(crate) fn cost(curve: Curve, shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
     let (footprint, n) = (Footprint::of(shape, witnesses), u64::from(shape.rows));
-    let (stock_params, lookups) = (mul(2 * POINT, n), u64::from(shape.lookups));
+    let (point, lookups) = (curve.facts().point_bytes as u64, u64::from(shape.lookups));
+    // `midnight-proofs` copies the points with a third coordinate, and again for each commitment.
+    let copies = if curve == Curve::Bn254 { 2 } else { 8 };
+    let stock_params = mul(copies * point, n);
     let mut memory = Estimate {
-        params_bytes: footprint.generator_bytes,
+        params_bytes: footprint.generator_bytes.max(mul(2 * point, n)),
         key_bytes: sum(&[footprint.key_bytes, circuit_bytes(shape)]),
         prove_bytes: sum(&[
             footprint.proof_bytes,
@@ -47,7 +46,7 @@ pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
     let slower = match prover {
         // It has halo2-axiom's parameters and verifying key only while it makes its own key.
         ProverKind::Aureole => {
-            let making = sum(&[stock_params, verifying_key_bytes(shape), PROCESS_BYTES]);
+            let making = sum(&[mul(2 * point, n), verifying_key_bytes(shape), PROCESS_BYTES]);
             let planned = sum(&[memory.prove_bytes, Footprint::plan_bytes(shape, witnesses)]);
             memory.prove_bytes = planned.max(making);
             1
@@ -56,7 +55,14 @@ pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
         ProverKind::Stock => {
             let more = sum(&[
                 mul(4 * lookups + key_columns(shape), n),
-                mul(3, extended_rows(shape)),
+                // `midnight-proofs` has every column on the extended domain.
+                mul(
+                    match curve == Curve::Bn254 {
+                        true => 3,
+                        false => 6 + 2 * key_columns(shape),
+                    },
+                    extended_rows(shape),
+                ),
             ]);
             memory.params_bytes += stock_params;
             memory.key_bytes = key_bytes(shape);
@@ -74,7 +80,7 @@ pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
             PROCESS_BYTES,
         ]),
         work: mul(
-            slower * ARITHMETIC_PERCENT,
+            slower * curve.facts().arithmetic_percent,
             footprint.proof_work + OPENING * Footprint::commitment_work(shape.k),
         ) / 100,
     }

@@ -2,10 +2,9 @@
 
 use std::{any::Any, io, path::PathBuf};
 
-use aureole_ir::Refusal;
-use halo2_axiom::plonk;
+use aureole_ir::{Circuit, Refusal};
 
-use crate::limits::PANIC_MESSAGE_MAX;
+use crate::{Curve, limits::PANIC_MESSAGE_MAX};
 
 /// A failure of this crate.
 #[derive(Debug, thiserror::Error)]
@@ -14,7 +13,7 @@ pub enum Error {
     /// The circuit names a proof system or a field that this prover is not for.
     #[error(
         "contracts cannot verify proofs of this circuit: it is for {found}, and they need halo2-kzg \
-         over bn254-scalar"
+         over bn254-scalar or kzg-bls12-381"
     )]
     Backend {
         /// What the circuit names.
@@ -61,6 +60,19 @@ pub enum Error {
         /// The beginning of the name.
         name: String,
     },
+    /// A circuit names a ceremony over the other curve.
+    #[error(
+        "the ceremony {ceremony} is over {found}, and the circuit over {needed}: leave out \"$ceremony\", or name a \
+         ceremony over {needed}"
+    )]
+    OtherCurve {
+        /// The ceremony's name.
+        ceremony: String,
+        /// Its curve.
+        found: Curve,
+        /// The circuit's curve.
+        needed: Curve,
+    },
     /// The parameters at hand are for fewer or more rows than the circuit has.
     #[error("the circuit has 2^{circuit} rows, but the parameters are for 2^{params}")]
     ParamsSize {
@@ -98,17 +110,17 @@ pub enum Error {
     /// Our prover could not make the proof.
     #[error(transparent)]
     Prover(aureole_plonk::Error),
-    /// halo2-axiom refused.
-    #[error("halo2-axiom refused during {during}")]
+    /// Upstream halo2 refused.
+    #[error("upstream halo2 refused during {during}")]
     Halo2 {
         /// The step.
         during: &'static str,
         /// Its own error.
         #[source]
-        source: plonk::Error,
+        source: Box<dyn std::error::Error + Send + Sync>,
     },
-    /// halo2-axiom or snark-verifier panicked.
-    #[error("halo2-axiom panicked during {during}: {message}")]
+    /// Upstream halo2 or snark-verifier panicked.
+    #[error("upstream halo2 panicked during {during}: {message}")]
     Panicked {
         /// The step.
         during: &'static str,
@@ -159,9 +171,26 @@ pub enum ParamsFault {
     },
     /// A `.ptau` file for another pairing.
     #[error(
-        "these parameters are for another curve; use a file for BN254, which snarkjs calls bn128"
+        "these parameters are for another curve; use a file for BN254 or BLS12-381, which snarkjs calls bn128 and bls12381"
     )]
     Curve,
+    /// Parameters over one curve, where a ceremony over the other was asked for.
+    #[error(
+        "these parameters are over {found}, and {needed} is needed: use {file} or a larger one"
+    )]
+    OtherCurve {
+        /// The file's curve.
+        found: Curve,
+        /// The curve of the ceremony that was asked for.
+        needed: Curve,
+        /// The smallest published file that will do.
+        file: String,
+    },
+    /// A file with the secret of Midnight's ceremony, and other points than the published ones.
+    #[error(
+        "the file does not have the digest that Midnight published: remove it, and download it again"
+    )]
+    Altered,
     /// Fewer rows than asked for.
     #[error(
         "the file is for circuits of up to 2^{found} rows, and 2^{needed} are needed: use {file} or a \
@@ -215,6 +244,12 @@ pub enum ParamsFault {
         /// Index among the points read.
         index: usize,
     },
+    /// A point of the curve outside the group that proofs compute in.
+    #[error("point {index} is on the curve, but not in its subgroup of prime order")]
+    Subgroup {
+        /// Index among the points read.
+        index: usize,
+    },
     /// Points that do not belong together.
     #[error("the points are not powers of one secret")]
     Powers,
@@ -239,6 +274,7 @@ impl Error {
             Self::K { .. } | Self::ParamsSize { .. } => "circuit.k",
             Self::Params { fault, .. } => fault.code(),
             Self::NoParams { .. } | Self::NoCeremony { .. } => "ceremony.missing",
+            Self::OtherCurve { .. } => "ceremony.curve",
             Self::MaxDegree { .. } => "prover.max_degree",
             Self::Refused(refusal) => refusal.code,
             Self::NonCanonical { .. } => "ir.field_non_canonical",
@@ -249,6 +285,15 @@ impl Error {
             Self::Invalid => "proof.invalid",
             Self::ProofLength { .. } => "proof.length",
         }
+    }
+
+    pub(crate) fn backend_of(circuit: &Circuit) -> Self {
+        let found = format!(
+            "{} over {}",
+            circuit.backend.base().name(),
+            circuit.field.name()
+        );
+        Self::Backend { found }
     }
 
     /// From a caught panic's payload.
@@ -283,12 +328,14 @@ impl ParamsFault {
             Self::Io { .. } => "ceremony.file",
             Self::Unknown => "ceremony.format",
             Self::Cut { .. } => "ceremony.cut",
-            Self::Curve => "ceremony.curve",
+            Self::Curve | Self::OtherCurve { .. } => "ceremony.curve",
             Self::TooSmall { .. } => "ceremony.too_small",
-            Self::Unpublished { .. } | Self::Secret { .. } | Self::OtherCeremony { .. } => {
-                "ceremony.unknown"
-            }
+            Self::Unpublished { .. }
+            | Self::Altered
+            | Self::Secret { .. }
+            | Self::OtherCeremony { .. } => "ceremony.unknown",
             Self::Point { .. }
+            | Self::Subgroup { .. }
             | Self::Powers
             | Self::NoContribution
             | Self::Evaluations

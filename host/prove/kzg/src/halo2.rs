@@ -7,14 +7,16 @@ use std::sync::Arc;
 
 use aureole_ir::{CheckedCircuit, Phases};
 use halo2_axiom::{
-    halo2curves::bn256::{Bn256, Fr, G1Affine},
+    halo2curves::{
+        bn256::{Bn256, Fr, G1Affine},
+        serde::SerdeObject as _,
+    },
     plonk::{
         Circuit as _, ConstraintSystem, ProvingKey, VerifyingKey, create_proof,
         create_proof_from_advice, keygen_pk2, keygen_vk_custom, verify_proof,
     },
     poly::{
         VerificationStrategy,
-        commitment::Params as _,
         kzg::{
             commitment::{KZGCommitmentScheme, ParamsKZG},
             msm::DualMSM,
@@ -30,11 +32,13 @@ use rand_core::OsRng;
 use snark_verifier::{loader::native::NativeLoader, system::halo2::transcript::evm::EvmTranscript};
 
 use crate::{
-    Error, ProofFormat, SecondPhase,
+    Curve, Error, ProofFormat, SecondPhase,
     inputs_first::InputsFirst,
     keys::{Columns, compresses_selectors},
+    outline,
     phases::InPhases,
     rebuild::{Description, Rebuilt, guard, run},
+    stock,
     transcript::{Writer, poseidon, written},
     values,
 };
@@ -62,7 +66,7 @@ pub(crate) fn verifying_key(
     circuit: &CheckedCircuit,
     params: &ParamsKZG<Bn256>,
 ) -> Result<VerifyingKey<G1Affine>, Error> {
-    let (rebuilt, compress) = rebuilt(circuit, params)?;
+    let (rebuilt, compress) = rebuilt(circuit)?;
     run("keygen_vk", || keygen_vk_custom(params, &rebuilt, compress))
 }
 
@@ -70,32 +74,38 @@ pub(crate) fn proving_key(
     circuit: &CheckedCircuit,
     params: &ParamsKZG<Bn256>,
 ) -> Result<ProvingKey<G1Affine>, Error> {
-    let (rebuilt, compress) = rebuilt(circuit, params)?;
+    let (rebuilt, compress) = rebuilt(circuit)?;
     run("keygen_pk", || keygen_pk2(params, &rebuilt, compress))
 }
 
-/// The circuit for halo2-axiom, and whether its selectors are combined.
-pub(crate) fn rebuilt(
+/// The key with these commitments, unless they are malformed.
+pub(crate) fn read_key(
     circuit: &CheckedCircuit,
-    params: &ParamsKZG<Bn256>,
-) -> Result<(Rebuilt<Fr>, bool), Error> {
-    let compress_selectors = compresses_selectors(circuit)?;
-    let description = checked(circuit, params, Description::new(circuit)?)?;
-    Ok((Rebuilt(description), compress_selectors))
+    commitments: &[u8],
+) -> Result<Option<VerifyingKey<G1Affine>>, Error> {
+    let points = commitments.chunks(Curve::Bn254.facts().point_bytes);
+    let Some(points) = points.map(G1Affine::from_raw_bytes).collect() else {
+        return Ok(None);
+    };
+    let description = checked(circuit, Description::without_layout(circuit)?)?;
+    guard("reading a verifying key", || {
+        let mut system = ConstraintSystem::default();
+        Rebuilt::<Fr>::configure_with_params(&mut system, description);
+        outline::verifying_key(circuit, system, compresses_selectors(circuit), points)
+    })
 }
 
-/// Returns the circuit's description, if halo2-axiom can make its key with these parameters.
+/// The circuit for halo2-axiom, and whether its selectors are combined.
+pub(crate) fn rebuilt(circuit: &CheckedCircuit) -> Result<(Rebuilt<Fr>, bool), Error> {
+    let description = checked(circuit, Description::new(circuit)?)?;
+    Ok((Rebuilt(description), compresses_selectors(circuit)))
+}
+
+/// Returns the circuit's description, if halo2-axiom can make its key.
 pub(crate) fn checked(
     circuit: &CheckedCircuit,
-    params: &ParamsKZG<Bn256>,
     description: Description<Fr>,
 ) -> Result<Arc<Description<Fr>>, Error> {
-    if circuit.shape().k != params.k() {
-        return Err(Error::ParamsSize {
-            circuit: circuit.shape().k,
-            params: params.k(),
-        });
-    }
     let description = Arc::new(description);
     // halo2-axiom caps the degree by an environment variable, 5 without one, and says nothing.
     let most = guard("configure", || {
@@ -186,9 +196,10 @@ impl Prover<'_> {
 
 // === impl Verifier ===
 
-impl<'p> Verifier<'p> {
-    /// Reads a proof whose length was checked, with the public inputs of each of its witnesses.
-    pub(crate) fn equation(
+impl<'p> stock::Verifier for Verifier<'p> {
+    type Equation = Equation<'p>;
+
+    fn equation(
         self,
         public_inputs: &[&[u8]],
         proof: &[u8],
@@ -210,8 +221,7 @@ impl<'p> Verifier<'p> {
         }
     }
 
-    /// Returns whether all equations hold. They are added with random weights, so that one pairing decides.
-    pub(crate) fn all_hold(self, equations: &[&Equation<'p>]) -> Result<bool, Error> {
+    fn all_hold(self, equations: &[&Equation<'p>]) -> Result<bool, Error> {
         type Scheme = KZGCommitmentScheme<Bn256>;
         type Opening<'a> = VerifierSHPLONK<'a, Bn256>;
         guard("verify_proof", || {
@@ -233,7 +243,9 @@ impl<'p> Verifier<'p> {
             added == equations.len() && sum.check()
         })
     }
+}
 
+impl<'p> Verifier<'p> {
     fn read<T, E>(
         self,
         instances: &[Vec<Vec<Fr>>],

@@ -1,9 +1,9 @@
 //! Verifying keys, and what identifies a key.
 
-use std::{fmt, fmt::Write as _, sync::Arc};
+use std::{fmt, sync::Arc};
 
 use aureole_backend::{Sieve, split_public_inputs};
-use aureole_ir::{Backend, CheckedCircuit, CircuitDigest, Field, Witness};
+use aureole_ir::{Backend, CheckedCircuit, CircuitDigest, Witness};
 use halo2_axiom::{
     halo2curves::bn256::{Fr, G1Affine},
     plonk::VerifyingKey,
@@ -12,22 +12,15 @@ use rayon::prelude::*;
 use sha2::{Digest, Sha256};
 
 use crate::{
-    Ceremony, Error, Origin, Params, ProofFormat, halo2,
-    proof::{ProofLayout, length},
+    Ceremony, Curve, Error, Origin, Params, ProofFormat, halo2,
+    proof::length,
+    rebuild::Field,
+    stock::{StockKey, Verifier},
     values,
 };
 
 /// Begins the text that a key's digest is made of. If the meaning of a digest changes, this text must change.
 const DOMAIN: &str = "aureole key v1";
-
-/// The proof system, as named in a key's digest.
-const BACKEND: &str = "halo2-kzg bn254 shplonk";
-
-/// Part of every key's digest, which users have pinned. It only looks like versions: never update it.
-const LABEL: &str = "halo2-axiom 0.5.3, halo2curves-axiom 0.7.3";
-
-/// The crates that verify proofs in this build, as receipts name them. A test compares them with the lock file.
-pub const CRATES: &str = "halo2-axiom 0.5.3, halo2curves-axiom 0.7.3";
 
 /// A batch of up to so many proofs is verified with one pairing.
 const SHARE_MIN: usize = 16;
@@ -41,20 +34,20 @@ static SIEVE: Sieve = Sieve::new();
 pub struct VerifyingKeys<O = Ceremony> {
     pub(crate) circuit: Arc<CheckedCircuit>,
     pub(crate) params: Arc<Params<O>>,
-    pub(crate) key: Arc<VerifyingKey<G1Affine>>,
+    pub(crate) key: Arc<StockKey>,
 }
 
-/// A witness as field elements: the columns that halo2-axiom proves.
-pub(crate) struct Columns {
-    pub(crate) advice: Vec<Vec<Fr>>,
-    pub(crate) instance: Vec<Vec<Fr>>,
+/// A witness as field elements: the columns that upstream proves.
+pub(crate) struct Columns<F = Fr> {
+    pub(crate) advice: Vec<Vec<F>>,
+    pub(crate) instance: Vec<Vec<F>>,
 }
 
 /// Looks at a witness's shape and turns it into field elements.
-pub(crate) fn columns<V: AsRef<[u8]>>(
+pub(crate) fn columns<F: Field, V: AsRef<[u8]>>(
     circuit: &CheckedCircuit,
     witness: &Witness<V>,
-) -> Result<Columns, Error> {
+) -> Result<Columns<F>, Error> {
     circuit.check_witness(witness)?;
     let rows = circuit.shape().rows as usize;
     Ok(Columns {
@@ -63,18 +56,15 @@ pub(crate) fn columns<V: AsRef<[u8]>>(
     })
 }
 
-/// Hashes the text of a pinned key.
-struct PinnedSink(Sha256);
-
 // === impl VerifyingKeys ===
 
 impl<O: Origin> VerifyingKeys<O> {
     /// Runs stock `keygen_vk` on the rebuilt circuit.
     ///
     /// # Errors
-    /// When circuit and parameters are not for each other, or halo2-axiom fails.
+    /// When circuit and parameters are not for each other, or upstream fails.
     pub fn new(circuit: Arc<CheckedCircuit>, params: Arc<Params<O>>) -> Result<Self, Error> {
-        let key = Arc::new(halo2::verifying_key(&circuit, params.halo2())?);
+        let key = Arc::new(StockKey::new(&circuit, &params)?);
         Ok(Self {
             circuit,
             params,
@@ -137,12 +127,33 @@ impl<O: Origin> VerifyingKeys<O> {
         proofs: &[(&[u8], &[u8])],
         format: ProofFormat,
     ) -> Vec<Result<(), Error>> {
-        let (circuit, params) = (&*self.circuit, self.params.halo2());
-        let verifier = halo2::Verifier {
-            circuit,
-            params,
-            key: &self.key,
-        };
+        let circuit = &*self.circuit;
+        match &*self.key {
+            StockKey::Bn254(key) => {
+                let params = self.params.halo2();
+                self.verify_with(
+                    halo2::Verifier {
+                        circuit,
+                        params,
+                        key,
+                    },
+                    witnesses,
+                    proofs,
+                    format,
+                )
+            }
+            #[cfg(feature = "bls12-381")]
+            StockKey::Bls12381(key) => self.verify_with((circuit, key), witnesses, proofs, format),
+        }
+    }
+
+    fn verify_with(
+        &self,
+        verifier: impl Verifier,
+        witnesses: u32,
+        proofs: &[(&[u8], &[u8])],
+        format: ProofFormat,
+    ) -> Vec<Result<(), Error>> {
         let read = proofs.iter().map(|(public_inputs, proof)| {
             let parts = self.check(witnesses, public_inputs, proof, format)?;
             Ok((verifier.equation(&parts, proof, format)?, parts))
@@ -155,7 +166,7 @@ impl<O: Origin> VerifyingKeys<O> {
         let mut sifted = sifted.unwrap_or_default().into_iter();
         let results = read.into_iter().map(|read| {
             let (equation, parts) = read?;
-            // After a panic of halo2-axiom, each proof gets its own result.
+            // After a panic of upstream, each proof gets its own result.
             if !sifted
                 .next()
                 .map_or_else(|| verifier.all_hold(&[&equation]), Ok)?
@@ -164,7 +175,7 @@ impl<O: Origin> VerifyingKeys<O> {
             }
             let mut parts = parts.into_iter();
             parts.try_for_each(|inputs| {
-                crate::accumulator::decide(circuit.circuit(), params, inputs)
+                crate::accumulator::decide(self.circuit.circuit(), &self.params, inputs)
             })
         });
         results.collect()
@@ -198,7 +209,7 @@ impl<O: Origin> VerifyingKeys<O> {
     /// Length of every proof of so many witnesses.
     #[must_use]
     pub fn proof_bytes_of(&self, witnesses: u32, format: ProofFormat) -> u64 {
-        ProofLayout::of(&self.key, witnesses).bytes(format)
+        self.key.proof_bytes(&self.circuit, witnesses, format)
     }
 
     /// Identity of the key. It includes the parameters, because their secret allows forged proofs.
@@ -213,10 +224,10 @@ impl<O: Origin> VerifyingKeys<O> {
         digest(circuit, &self.params, &self.key)
     }
 
-    /// SHA-256 of the key as halo2-axiom writes it.
+    /// SHA-256 of upstream's key: over BN254, of the text that halo2-axiom writes.
     #[must_use]
     pub fn pinned_sha256(&self) -> [u8; 32] {
-        pinned_sha256(&self.key)
+        self.key.pinned_sha256()
     }
 
     /// The circuit.
@@ -232,9 +243,16 @@ impl<O: Origin> VerifyingKeys<O> {
     }
 
     /// The key itself, for code that calls halo2-axiom.
+    ///
+    /// # Panics
+    /// If it is not over BN254.
     #[must_use]
     pub fn halo2(&self) -> &VerifyingKey<G1Affine> {
-        &self.key
+        match &*self.key {
+            StockKey::Bn254(key) => key,
+            #[cfg(feature = "bls12-381")]
+            StockKey::Bls12381(_) => unreachable!("halo2-axiom is called only for BN254"),
+        }
     }
 }
 
@@ -250,66 +268,33 @@ pub(crate) fn check_length(proof: &[u8], expected: u64) -> Result<(), Error> {
 /// # Errors
 /// [`Error::Backend`].
 pub fn supports(circuit: &CheckedCircuit) -> Result<(), Error> {
-    compresses_selectors(circuit).map(|_| ())
+    Curve::of(circuit.circuit()).map(drop)
 }
 
-pub(crate) fn compresses_selectors(circuit: &CheckedCircuit) -> Result<bool, Error> {
-    match (circuit.circuit().backend.base(), circuit.circuit().field) {
-        (
-            Backend::Halo2Kzg {
-                compress_selectors, ..
-            },
-            Field::Bn254Scalar,
-        ) => Ok(compress_selectors),
-        (backend, field) => Err(Error::Backend {
-            found: format!("{} over {}", backend.name(), field.name()),
-        }),
-    }
-}
-
-/// SHA-256 of the key as halo2-axiom writes it.
-fn pinned_sha256(key: &VerifyingKey<G1Affine>) -> [u8; 32] {
-    text_sha256(&key.pinned())
-}
-
-/// The same of the key without its commitments.
-pub(crate) fn system_sha256(key: &VerifyingKey<G1Affine>) -> [u8; 32] {
-    text_sha256(&(key.get_domain().pinned(), key.cs().pinned()))
-}
-
-fn text_sha256(value: &dyn fmt::Debug) -> [u8; 32] {
-    let mut pinned = PinnedSink(Sha256::new());
-    // Writing to a hash cannot fail.
-    let _ = write!(pinned, "{value:?}");
-    pinned.0.finalize().into()
+/// Whether halo2-axiom combines the circuit's selectors.
+pub(crate) fn compresses_selectors(circuit: &CheckedCircuit) -> bool {
+    matches!(
+        circuit.circuit().backend.base(),
+        Backend::Halo2Kzg {
+            compress_selectors: true,
+            ..
+        }
+    )
 }
 
 /// SHA-256 over domain, proof system, label, k, the digests of circuit and parameters, and the
 /// pinned verifying key.
-fn digest<O: Origin>(
-    circuit: CircuitDigest,
-    params: &Params<O>,
-    key: &VerifyingKey<G1Affine>,
-) -> [u8; 32] {
-    let mut hasher = Sha256::new();
-    for text in [DOMAIN, BACKEND, LABEL] {
+fn digest<O: Origin>(circuit: CircuitDigest, params: &Params<O>, key: &StockKey) -> [u8; 32] {
+    let (mut hasher, [backend, label]) = (Sha256::new(), params.curve().facts().in_digest);
+    for text in [DOMAIN, backend, label] {
         hasher.update(u32::try_from(text.len()).unwrap_or(u32::MAX).to_le_bytes());
         hasher.update(text);
     }
     hasher.update(params.k().to_le_bytes());
     hasher.update(circuit.0);
     hasher.update(params.digest().0);
-    hasher.update(pinned_sha256(key));
+    hasher.update(key.pinned_sha256());
     hasher.finalize().into()
-}
-
-// === impl PinnedSink ===
-
-impl fmt::Write for PinnedSink {
-    fn write_str(&mut self, text: &str) -> fmt::Result {
-        self.0.update(text);
-        Ok(())
-    }
 }
 
 impl<O: Origin> fmt::Debug for VerifyingKeys<O> {
@@ -318,21 +303,5 @@ impl<O: Origin> fmt::Debug for VerifyingKeys<O> {
             .field("circuit", &self.circuit.digest())
             .field("params", &self.params)
             .finish_non_exhaustive()
-    }
-}
-
-#[cfg(test)]
-#[allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
-mod tests {
-    use super::CRATES;
-
-    #[test]
-    fn crates_named_in_receipts_are_those_of_the_lock_file() {
-        let lock = include_str!("../../../../Cargo.lock");
-        for named in CRATES.split(", ") {
-            let (name, version) = named.split_once(' ').unwrap();
-            let entry = format!("name = \"{name}\"\nversion = \"{version}\"\n");
-            assert!(lock.contains(&entry), "{named} is not in Cargo.lock");
-        }
     }
 }

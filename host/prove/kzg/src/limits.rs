@@ -8,8 +8,7 @@ pub const K_MAX: u32 = 25;
 /// Largest k whose parameters the program has, so that a first circuit needs no download.
 pub const K_BUILT_IN: u32 = 8;
 
-/// The least k whose parameters take seconds to cut or make. From it on, an import keeps each size
-/// that its file has, and forgeable parameters are kept on disk.
+/// [`Curve::k_slow`](crate::Curve::k_slow) of BN254.
 pub const K_SLOW: u32 = 14;
 
 /// Parameters up to this k (32 MiB) stay in memory without a key that uses them, and their powers are

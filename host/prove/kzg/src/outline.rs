@@ -23,8 +23,8 @@ use crate::keys::compresses_selectors;
 pub fn outline(checked: &CheckedCircuit) -> Circuit {
     let circuit = checked.circuit();
     let selector_rows = match compresses_selectors(checked) {
-        Ok(true) => overlaps(&circuit.layout.selector_rows),
-        _ => Vec::new(),
+        true => overlaps(&circuit.layout.selector_rows),
+        false => Vec::new(),
     };
     Circuit {
         constraint_system: circuit.constraint_system.clone(),

@@ -6,7 +6,10 @@ use aureole_backend::{JobWitness, KeyFile, SecondPhase};
 use aureole_ir::{CheckedCircuit, FieldElement};
 use aureole_kernels::{Affine, Arithmetic, Bn254};
 use aureole_openings::Shplonk;
-use aureole_plonk::{Assignment, Budget, Generators, KeyCommitments, ProvingKey, Randomness};
+use aureole_plonk::{
+    Assignment, Budget, Generators, KeyCommitments, ProvingKey, Randomness, Scalar, Scheme,
+    Transcript,
+};
 use halo2_axiom::{
     SerdeFormat,
     halo2curves::{
@@ -33,10 +36,39 @@ const POINT_BYTES: usize = 64;
 const KEY_VERSION: u8 = 2;
 
 /// A proving key, and the hash of its verifying key, with which every transcript begins.
-#[derive(Debug)]
-pub(crate) struct Key {
-    key: ProvingKey<Shplonk>,
-    hash: Fr,
+pub(crate) struct Key<S: Scheme> {
+    pub(crate) key: ProvingKey<S>,
+    pub(crate) hash: Scalar<S>,
+}
+
+/// Writes a proof into a transcript.
+pub(crate) type Writing<'a, S> =
+    &'a mut dyn FnMut(&mut dyn Transcript<<S as Scheme>::Curve>) -> Result<(), Error>;
+
+/// A scheme with its transcripts, and the calls that `aureole-openings` has compiled for it.
+pub(crate) trait Compiled: Scheme {
+    const PREPARE: fn(&ProvingKey<Self>) -> Result<(), aureole_plonk::Error>;
+    const PROVE: Prove<Self>;
+
+    /// The proof that `prove` writes in this format.
+    fn written(format: ProofFormat, prove: Writing<'_, Self>) -> Result<Vec<u8>, Error>;
+}
+
+pub(crate) type Prove<S> = fn(
+    &ProvingKey<S>,
+    Vec<Assignment<Scalar<S>>>,
+    aureole_plonk::SecondPhase<'_, Scalar<S>>,
+    &mut dyn Transcript<<S as Scheme>::Curve>,
+    &mut dyn Randomness,
+) -> Result<(), aureole_plonk::Error>;
+
+impl Compiled for Shplonk {
+    const PREPARE: fn(&ProvingKey<Self>) -> Result<(), aureole_plonk::Error> = Self::prepare;
+    const PROVE: Prove<Self> = Self::prove;
+
+    fn written(format: ProofFormat, prove: Writing<'_, Self>) -> Result<Vec<u8>, Error> {
+        written(format, prove)
+    }
 }
 
 /// The points of the parameters. halo2-axiom keeps those for values private, but writes them after the powers.
@@ -61,17 +93,16 @@ pub(crate) fn generators(
     Arc::new(Generators::new(arithmetic, &powers, &for_values))
 }
 
-impl Key {
+impl Key<Shplonk> {
     /// Reads or makes the key, and has stock halo2-axiom read the verifying key with its commitments.
     pub(crate) fn new(
         circuit: &CheckedCircuit,
-        params: &ParamsKZG<Bn256>,
         generators: Arc<Generators<Bn254>>,
         tables: Budget,
         file: KeyFile<'_>,
     ) -> Result<(Self, VerifyingKey<G1Affine>), Error> {
-        let compress = compresses_selectors(circuit)?;
-        let description = halo2::checked(circuit, params, Description::without_layout(circuit)?)?;
+        let compress = compresses_selectors(circuit);
+        let description = halo2::checked(circuit, Description::without_layout(circuit)?)?;
         guard("keygen_pk", || {
             let (key, commitments) = Shplonk::key(circuit, generators, tables, Some(&file), None);
             let bytes = verifying_key_bytes(circuit, &commitments, compress);
@@ -90,14 +121,16 @@ impl Key {
             ))
         })?
     }
+}
 
+impl<S: Compiled> Key<S> {
     pub(crate) fn is_on_card(&self) -> bool {
-        self.key.arithmetic().is_on_device::<Fr>()
+        self.key.arithmetic().is_on_device::<Scalar<S>>()
     }
 
     /// Makes the tables, and the mask of the next proof.
     pub(crate) fn prepare(&self) -> Result<(), Error> {
-        Ok(guard("create_proof", || Shplonk::prepare(&self.key))??)
+        Ok(guard("create_proof", || S::PREPARE(&self.key))??)
     }
 
     /// Reads the witnesses' values, and drops the witnesses.
@@ -105,7 +138,7 @@ impl Key {
         &self,
         circuit: &CheckedCircuit,
         witnesses: Vec<JobWitness<'_>>,
-    ) -> Result<Vec<Assignment<Fr>>, Error> {
+    ) -> Result<Vec<Assignment<Scalar<S>>>, Error> {
         let assign = |witness: JobWitness<'_>| {
             Ok(Assignment::new(
                 self.key.arithmetic(),
@@ -119,7 +152,7 @@ impl Key {
     pub(crate) fn prove(
         &self,
         circuit: &CheckedCircuit,
-        witnesses: Vec<Assignment<Fr>>,
+        mut witnesses: Vec<Assignment<Scalar<S>>>,
         second: SecondPhase<'_>,
         format: ProofFormat,
         randomness: &mut dyn Randomness,
@@ -137,10 +170,11 @@ impl Key {
                 has_columns.then(|| Assignment::new(self.key.arithmetic(), circuit, witness.get()));
             columns.into_iter().collect()
         };
-        written(format, |transcript| {
+        S::written(format, &mut |transcript| {
             Ok(guard("create_proof", || {
                 transcript.common_scalar(self.hash)?;
-                Shplonk::prove(&self.key, witnesses, &mut second, transcript, randomness)
+                let witnesses = std::mem::take(&mut witnesses);
+                S::PROVE(&self.key, witnesses, &mut second, transcript, randomness)
             })??)
         })
     }

@@ -12,6 +12,9 @@ mod file;
 mod folder;
 mod forgeable;
 mod halo2;
+#[cfg(feature = "bls12-381")]
+mod midnight;
+mod pairing;
 mod points;
 mod ptau;
 mod published;
@@ -21,35 +24,31 @@ use std::{
     fmt,
     io::{self, Write},
     path::Path,
-    sync::{Arc, OnceLock},
 };
 
-use aureole_kernels::{Affine, Arithmetic, Bn254, lagrange_basis};
-use aureole_plonk::Generators;
-use halo2_axiom::{
-    halo2curves::bn256::{Bn256, G1Affine, G2Affine},
-    poly::{
-        commitment::{Params as _, ParamsProver as _},
-        kzg::commitment::ParamsKZG,
-    },
-};
-use rand_core::{OsRng, RngCore};
+use halo2_axiom::{halo2curves::bn256::Bn256, poly::kzg::commitment::ParamsKZG};
 use sha2::{Digest, Sha256};
 
-use self::file::ParamsFile;
+#[cfg(feature = "bls12-381")]
+pub use self::midnight::MidnightFile;
+pub(crate) use self::pairing::Points;
+#[cfg(feature = "bls12-381")]
+pub(crate) use self::pairing::{Base, Pairing, Powers};
 pub use self::{
     ceremonies::{CEREMONIES, CeremonyName, KnownCeremony},
     dir::{ParamsDir, StoredParams},
     published::{NAME as CEREMONY, PublishedFile, published_files},
     source::{ParamsSource, UnsafeSetup},
 };
-use crate::{Error, ParamsFault, limits::K_MAX, own};
+use self::{
+    file::{Check, ParamsFile},
+    pairing::on_curve,
+};
+use crate::{Curve, Error, ParamsFault, limits::K_MAX};
 
-/// Parameters for circuits of 2^k rows.
+/// Parameters for circuits of 2^k rows over one curve.
 pub struct Params<O = Ceremony> {
-    kzg: ParamsKZG<Bn256>,
-    /// The same points for our prover, from its first key on.
-    generators: OnceLock<Arc<Generators<Bn254>>>,
+    pub(crate) points: Points,
     digest: ParamsDigest,
     origin: O,
 }
@@ -71,16 +70,6 @@ pub trait Origin: Copy + fmt::Debug + Send + Sync {
 /// SHA-256 of the parameters in halo2's own form: what [`Params::write`] writes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ParamsDigest(pub [u8; 32]);
-
-/// Returns the same bytes each time.
-struct FixedRng;
-
-/// The powers of a secret, in both groups.
-struct Powers {
-    g1: Vec<G1Affine>,
-    /// The generator, and its product with the secret.
-    g2: [G2Affine; 2],
-}
 
 /// A writer that only hashes.
 struct Hashing(Sha256);
@@ -110,10 +99,9 @@ impl Params {
         let read = || {
             let mut file = ParamsFile::open(path)?;
             file.admit(None)?;
-            file.read(file.rows(k)?)
+            file.params(file.rows(k)?, Check::All, Ceremony)
         };
-        let kzg = read().map_err(in_file(path))?;
-        Ok(Self::new(kzg, Ceremony))
+        read().map_err(in_file(path))
     }
 
     /// As [`Params::read`], from a file's bytes. They must have the secret of this ceremony, which need not be known.
@@ -123,40 +111,49 @@ impl Params {
     pub fn from_bytes(bytes: &[u8], ceremony: CeremonyName, k: u32) -> Result<Self, ParamsFault> {
         let mut file = ParamsFile::new(io::Cursor::new(bytes), bytes.len() as u64)?;
         file.admit(Some(ceremony))?;
-        Ok(Self::new(file.read(file.rows(Some(k))?)?, Ceremony))
+        file.params(file.rows(Some(k))?, Check::All, Ceremony)
     }
 
     /// As [`Params::for_verifying`], from the secret's point alone. The caller has checked its fingerprint.
-    pub(crate) fn of_secret(secret: G2Affine, k: u32, digest: ParamsDigest) -> Self {
-        let powers = Powers {
-            g1: vec![G1Affine::generator()],
-            g2: [G2Affine::generator(), secret],
-        };
-        Self::new(from_parts(powers, Some(Vec::new())), Ceremony).for_verifying(k, digest)
+    pub(crate) fn of_secret(
+        curve: Curve,
+        secret: &[u8],
+        k: u32,
+        digest: ParamsDigest,
+    ) -> Option<Self> {
+        let points = on_curve!(curve, pairing::of_secret(secret))?;
+        Some(Self::new(points, Ceremony).for_verifying(k, digest))
     }
 }
 
 impl Params<Forgeable> {
-    /// Makes parameters with a publicly known secret. They are the same each time, so other
+    /// Makes parameters over BN254 with a publicly known secret. They are the same each time, so other
     /// processes can make them too, and proofs made with them are recognized by their digest.
     ///
     /// # Errors
     /// [`Error::K`].
     pub fn make_forgeable(k: u32) -> Result<Self, Error> {
+        Self::make_forgeable_over(Curve::Bn254, k)
+    }
+
+    /// As [`Params::make_forgeable`], over any curve.
+    ///
+    /// # Errors
+    /// [`Error::K`].
+    pub fn make_forgeable_over(curve: Curve, k: u32) -> Result<Self, Error> {
         check_k(k)?;
-        Ok(Self::new(forgeable::params(k), Forgeable))
+        Ok(Self::new(on_curve!(curve, forgeable::points(k)), Forgeable))
     }
 }
 
 impl<O: Origin> Params<O> {
-    fn new(kzg: ParamsKZG<Bn256>, origin: O) -> Self {
+    fn new(points: Points, origin: O) -> Self {
         let mut hashing = Hashing(Sha256::new());
         // Writing to a hash cannot fail.
-        let _ = kzg.write(&mut hashing);
+        let _ = points.write(&mut hashing);
         let digest = ParamsDigest(hashing.0.finalize().into());
         Self {
-            kzg,
-            generators: OnceLock::new(),
+            points,
             digest,
             origin,
         }
@@ -174,20 +171,14 @@ impl<O: Origin> Params<O> {
                 params: self.k(),
             });
         }
-        let powers = Powers {
-            g1: self.kzg.get_g().iter().copied().take(1 << k).collect(),
-            g2: [self.halo2().g2(), self.halo2().s_g2()],
-        };
-        Ok(Self::new(from_powers(powers), self.origin))
+        Ok(Self::new(self.points.cut(k), self.origin))
     }
 
     /// Stands in for the parameters with the same secret, this k and this digest. A verifier reads only three of their
     /// points, so it has no others and cannot make keys.
     pub(crate) fn for_verifying(&self, k: u32, digest: ParamsDigest) -> Self {
-        let (small, generator) = (&self.kzg, vec![G1Affine::generator()]);
         Self {
-            kzg: small.from_parts(k, generator, Some(Vec::new()), small.g2(), small.s_g2()),
-            generators: OnceLock::new(),
+            points: self.points.for_verifying(k),
             digest,
             origin: self.origin,
         }
@@ -196,7 +187,7 @@ impl<O: Origin> Params<O> {
     /// They are for circuits of 2^k rows.
     #[must_use]
     pub fn k(&self) -> u32 {
-        self.kzg.k()
+        self.points.k()
     }
 
     /// Their identity.
@@ -205,15 +196,36 @@ impl<O: Origin> Params<O> {
         self.digest
     }
 
-    /// The parameters themselves, for code that calls halo2-axiom.
+    /// The curve of their points.
     #[must_use]
-    pub fn halo2(&self) -> &ParamsKZG<Bn256> {
-        &self.kzg
+    pub const fn curve(&self) -> Curve {
+        self.points.curve()
     }
 
-    pub(crate) fn generators(&self) -> Arc<Generators<Bn254>> {
-        let make = || own::generators(Arithmetic::fastest(), &self.kzg);
-        Arc::clone(self.generators.get_or_init(make))
+    /// Refuses a circuit of another curve or size.
+    pub(crate) fn fit(&self, circuit: &aureole_ir::CheckedCircuit) -> Result<(), Error> {
+        CeremonyName::of_secret(&self.points.secret())
+            .serves(self.curve(), Curve::of(circuit.circuit())?)?;
+        match circuit.shape().k == self.k() {
+            true => Ok(()),
+            false => Err(Error::ParamsSize {
+                circuit: circuit.shape().k,
+                params: self.k(),
+            }),
+        }
+    }
+
+    /// The parameters themselves, for code that calls halo2-axiom.
+    ///
+    /// # Panics
+    /// If they are not over BN254.
+    #[must_use]
+    pub fn halo2(&self) -> &ParamsKZG<Bn256> {
+        match &self.points {
+            Points::Bn254(params, _) => params,
+            #[cfg(feature = "bls12-381")]
+            Points::Bls12381(_) => unreachable!("halo2-axiom is called only for BN254"),
+        }
     }
 }
 
@@ -223,13 +235,14 @@ impl Params {
     /// # Errors
     /// Those of the writer.
     pub fn write(&self, to: &mut impl Write) -> io::Result<()> {
-        self.kzg.write(to)
+        self.points.write(to)
     }
 }
 
 impl<O: Origin> fmt::Debug for Params<O> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Params")
+            .field("curve", &self.curve())
             .field("k", &self.k())
             .field("digest", &self.digest)
             .field("origin", &self.origin)
@@ -249,46 +262,8 @@ fn in_file(path: &Path) -> impl FnOnce(ParamsFault) -> Error {
     move |fault| Error::Params { path, fault }
 }
 
-fn from_powers(powers: Powers) -> ParamsKZG<Bn256> {
-    from_parts(powers, None)
-}
-
-/// halo2-axiom puts parameters together through others only, which leave no trace in them.
-fn from_parts(powers: Powers, evaluations: Option<Vec<G1Affine>>) -> ParamsKZG<Bn256> {
-    let k = powers.g1.len().ilog2();
-    let [g2, s_g2] = powers.g2;
-    // halo2-axiom's slower transform remains for points that ours cannot take.
-    let evaluations = evaluations.or_else(|| {
-        let g1 = Vec::from_iter(powers.g1.iter().map(|&G1Affine { x, y }| Affine { x, y }));
-        let basis = lagrange_basis::<Bn254>(Arithmetic::fastest(), &g1)?.into_iter();
-        Some(basis.map(|Affine { x, y }| G1Affine { x, y }).collect())
-    });
-    ParamsKZG::setup(1, OsRng).from_parts(k, powers.g1, evaluations, g2, s_g2)
-}
-
 fn at(action: &'static str) -> impl FnOnce(io::Error) -> ParamsFault {
     move |source| ParamsFault::Io { action, source }
-}
-
-// === impl FixedRng ===
-
-impl RngCore for FixedRng {
-    fn next_u32(&mut self) -> u32 {
-        7
-    }
-
-    fn next_u64(&mut self) -> u64 {
-        7
-    }
-
-    fn fill_bytes(&mut self, bytes: &mut [u8]) {
-        bytes.fill(7);
-    }
-
-    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), rand_core::Error> {
-        self.fill_bytes(bytes);
-        Ok(())
-    }
 }
 
 // === impl Hashing ===

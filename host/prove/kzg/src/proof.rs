@@ -10,6 +10,8 @@ use halo2_axiom::{halo2curves::bn256::G1Affine, plonk::VerifyingKey};
 pub(crate) const SCALAR_BYTES: u64 = 32;
 
 /// For which verifiers a proof is. One key serves all; the proofs are not the same.
+///
+/// Over BLS12-381 all proofs are for a contract, and their points take 96 bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProofFormat {
     /// For halo2-axiom's own verifier: points take 32 bytes, challenges come from BLAKE2b.
@@ -39,8 +41,8 @@ impl ProofFormat {
     #[must_use]
     pub fn of(circuit: &CheckedCircuit) -> Self {
         match circuit.circuit().backend.transcript() {
-            Some(Transcript::Keccak) => Self::Evm,
             Some(Transcript::Poseidon) => Self::Poseidon,
+            _ if circuit.circuit().backend.has_contract() => Self::Evm,
             _ => Self::Halo2,
         }
     }

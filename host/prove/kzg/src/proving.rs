@@ -1,4 +1,4 @@
-//! Proving keys and their proofs: by our prover, or by stock halo2-axiom.
+//! Proving keys and their proofs: by our prover, or by upstream's.
 
 use std::{
     fmt,
@@ -9,17 +9,19 @@ use std::{
 use aureole_backend::{JobWitness, KeyFile, Options, Proof, ProverKind, Timings};
 use aureole_ir::{CheckedCircuit, Witness};
 use aureole_kernels::{Arithmetic, Bn254};
+use aureole_openings::Shplonk;
 use aureole_plonk::{Budget, Generators, OsRandomness, Randomness};
-use halo2_axiom::{
-    halo2curves::bn256::{Bn256, G1Affine},
-    plonk::ProvingKey,
-    poly::kzg::commitment::ParamsKZG,
-};
+use halo2_axiom::{halo2curves::bn256::G1Affine, plonk::ProvingKey};
 
+#[cfg(feature = "bls12-381")]
+use crate::bls12_381;
 use crate::{
     Ceremony, Error, Origin, Params, ProofFormat, SecondPhase, VerifyingKeys, halo2,
-    keys::{check_length, columns},
-    own,
+    keys::{Columns, check_length, columns},
+    own::{self, Compiled},
+    params::Points,
+    rebuild::Field,
+    stock::StockKey,
 };
 
 /// A proving key with its verifying key, circuit and parameters.
@@ -29,9 +31,16 @@ pub struct ProvingKeys<O = Ceremony> {
 }
 
 pub(crate) enum Key {
-    Own(Box<own::Key>),
+    Own(Box<own::Key<Shplonk>>),
     Stock(Box<ProvingKey<G1Affine>>),
+    #[cfg(feature = "bls12-381")]
+    OwnBls12381(Box<own::Key<aureole_openings::Midnight>>),
+    #[cfg(feature = "bls12-381")]
+    StockBls12381(Box<bls12_381::StockProver>),
 }
+
+/// The points on a card, and its budget for tables.
+type OnCard = Option<(Arc<Generators<Bn254>>, Budget)>;
 
 impl<O: Origin> ProvingKeys<O> {
     /// Makes the key of our prover.
@@ -54,7 +63,7 @@ impl<O: Origin> ProvingKeys<O> {
         Self::with_file(circuit, params, options, KeyFile::default(), None)
     }
 
-    /// Makes the key of our prover on a device, with so many bytes of its memory for tables. This call and the key's
+    /// Makes the key of our prover over BN254 on a device, with so many bytes of its memory for tables. This call and the key's
     /// proofs [raise](aureole_kernels::device::Fault::raise) the device's faults.
     ///
     /// # Errors
@@ -82,22 +91,10 @@ impl<O: Origin> ProvingKeys<O> {
         params: Arc<Params<O>>,
         options: Options,
         file: KeyFile<'_>,
-        on_card: Option<(Arc<Generators<Bn254>>, Budget)>,
+        on_card: OnCard,
     ) -> Result<Self, Error> {
-        let (key, verifying) = match options.prover {
-            ProverKind::Aureole => {
-                let on_processor = || (params.generators(), options.table_bytes.into());
-                let (generators, tables) = on_card.unwrap_or_else(on_processor);
-                let (key, verifying) =
-                    own::Key::new(&circuit, params.halo2(), generators, tables, file)?;
-                (Key::Own(Box::new(key)), verifying)
-            }
-            ProverKind::Stock => {
-                let key = halo2::proving_key(&circuit, params.halo2())?;
-                let verifying = key.get_vk().clone();
-                (Key::Stock(Box::new(key)), verifying)
-            }
-        };
+        params.fit(&circuit)?;
+        let (key, verifying) = Key::new(&circuit, &params.points, options, file, on_card)?;
         Ok(Self {
             verifying: VerifyingKeys {
                 circuit,
@@ -155,7 +152,7 @@ impl<O: Origin> ProvingKeys<O> {
             &self.verifying,
             u32::try_from(witnesses.len()).unwrap_or(u32::MAX),
         );
-        let (circuit, params) = (keys.circuit(), keys.params().halo2());
+        let (circuit, params) = (keys.circuit(), keys.params());
         let proof = self
             .key
             .prove(circuit, params, witnesses, second, format, randomness)?;
@@ -186,11 +183,51 @@ impl<O: Origin> ProvingKeys<O> {
 }
 
 impl Key {
-    /// See [`ProvingKeys::prove_all`]. Our prover reads only the parameters' two points of the second group.
-    pub(crate) fn prove(
+    fn new(
+        circuit: &CheckedCircuit,
+        points: &Points,
+        options: Options,
+        file: KeyFile<'_>,
+        on_card: OnCard,
+    ) -> Result<(Self, StockKey), Error> {
+        let tables = Budget::from(options.table_bytes);
+        Ok(match (points, options.prover) {
+            (Points::Bn254(params, generators), ProverKind::Aureole) => {
+                let make = || own::generators(Arithmetic::fastest(), params);
+                let on_processor = || (Arc::clone(generators.get_or_init(make)), tables);
+                let (generators, tables) = on_card.unwrap_or_else(on_processor);
+                let (key, verifying) = own::Key::new(circuit, generators, tables, file)?;
+                (Self::Own(Box::new(key)), StockKey::Bn254(verifying))
+            }
+            (Points::Bn254(params, _), ProverKind::Stock) => {
+                let key = halo2::proving_key(circuit, params)?;
+                let verifying = StockKey::Bn254(key.get_vk().clone());
+                (Self::Stock(Box::new(key)), verifying)
+            }
+            #[cfg(feature = "bls12-381")]
+            (Points::Bls12381(points), ProverKind::Aureole) => {
+                let (key, verifying) = bls12_381::own_key(circuit, points, tables, file)?;
+                (
+                    Self::OwnBls12381(Box::new(key)),
+                    StockKey::Bls12381(verifying),
+                )
+            }
+            #[cfg(feature = "bls12-381")]
+            (Points::Bls12381(points), ProverKind::Stock) => {
+                let (key, verifying) = bls12_381::StockProver::new(circuit, points)?;
+                (
+                    Self::StockBls12381(Box::new(key)),
+                    StockKey::Bls12381(verifying),
+                )
+            }
+        })
+    }
+
+    /// See [`ProvingKeys::prove_all`]. Only halo2-axiom reads more of the parameters than a verifier does.
+    pub(crate) fn prove<O: Origin>(
         &self,
         circuit: &CheckedCircuit,
-        params: &ParamsKZG<Bn256>,
+        params: &Params<O>,
         witnesses: Vec<JobWitness<'_>>,
         second: SecondPhase<'_>,
         format: ProofFormat,
@@ -201,35 +238,45 @@ impl Key {
         for witness in &witnesses {
             crate::accumulator::decide(circuit.circuit(), params, &witness.get().public_inputs)?;
         }
-        let (values, bytes) = match self {
-            Self::Own(key) => {
-                let (witnesses, mut system) = (key.assign(circuit, witnesses)?, OsRandomness);
-                let randomness =
-                    randomness.map_or(&mut system as &mut dyn Randomness, |given| given);
-                (
-                    start.elapsed(),
-                    key.prove(circuit, witnesses, second, format, randomness)?,
-                )
-            }
-            Self::Stock(key) => {
-                let columns = witnesses
-                    .into_iter()
-                    .map(|witness| columns(circuit, witness.get()));
-                let columns = columns.collect::<Result<_, _>>()?;
-                let prover = halo2::Prover {
-                    circuit,
-                    params,
-                    key,
-                };
-                (start.elapsed(), prover.prove(columns, second, format)?)
-            }
+        let mut system = OsRandomness;
+        let job = Job {
+            start,
+            circuit,
+            witnesses,
+            second,
+            format,
+            randomness: randomness.map_or(&mut system as &mut dyn Randomness, |given| given),
         };
+        let (values, bytes) = self.run(job, &params.points)?;
         let timings = Timings {
             keys: Duration::ZERO,
             values,
             prove: start.elapsed().saturating_sub(values),
         };
         Ok(Proof { bytes, timings })
+    }
+
+    fn run(&self, job: Job<'_>, points: &Points) -> Result<(Duration, Vec<u8>), Error> {
+        let (circuit, format) = (job.circuit, job.format);
+        match (self, points) {
+            (Self::Own(key), _) => job.by_our_prover(key),
+            (Self::Stock(key), Points::Bn254(params, _)) => job.by_upstream(|columns, second| {
+                halo2::Prover {
+                    circuit,
+                    params,
+                    key,
+                }
+                .prove(columns, second, format)
+            }),
+            #[cfg(feature = "bls12-381")]
+            (Self::Stock(_), Points::Bls12381(_)) => Err(Error::backend_of(circuit.circuit())),
+            #[cfg(feature = "bls12-381")]
+            (Self::OwnBls12381(key), _) => job.by_our_prover(key),
+            #[cfg(feature = "bls12-381")]
+            (Self::StockBls12381(key), _) => {
+                job.by_upstream(|columns, _| key.prove(circuit, &columns))
+            }
+        }
     }
 
     pub(crate) fn is_on_card(&self) -> bool {
@@ -241,7 +288,50 @@ impl Key {
         match self {
             Self::Own(key) => key.prepare(),
             Self::Stock(_) => Ok(()),
+            #[cfg(feature = "bls12-381")]
+            Self::OwnBls12381(key) => key.prepare(),
+            #[cfg(feature = "bls12-381")]
+            Self::StockBls12381(_) => Ok(()),
         }
+    }
+}
+
+/// One proof. Each prover returns the time until it had read the witnesses, and the proof's bytes.
+struct Job<'a> {
+    start: Instant,
+    circuit: &'a CheckedCircuit,
+    witnesses: Vec<JobWitness<'a>>,
+    second: SecondPhase<'a>,
+    format: ProofFormat,
+    randomness: &'a mut dyn Randomness,
+}
+
+impl<'a> Job<'a> {
+    fn by_our_prover<S: Compiled>(self, key: &own::Key<S>) -> Result<(Duration, Vec<u8>), Error> {
+        let witnesses = key.assign(self.circuit, self.witnesses)?;
+        let read = self.start.elapsed();
+        Ok((
+            read,
+            key.prove(
+                self.circuit,
+                witnesses,
+                self.second,
+                self.format,
+                self.randomness,
+            )?,
+        ))
+    }
+
+    fn by_upstream<F: Field>(
+        self,
+        prove: impl FnOnce(Vec<Columns<F>>, SecondPhase<'a>) -> Result<Vec<u8>, Error>,
+    ) -> Result<(Duration, Vec<u8>), Error> {
+        let each = self
+            .witnesses
+            .into_iter()
+            .map(|it| columns(self.circuit, it.get()));
+        let columns = each.collect::<Result<_, _>>()?;
+        Ok((self.start.elapsed(), prove(columns, self.second)?))
     }
 }
 

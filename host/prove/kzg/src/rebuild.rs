@@ -80,11 +80,14 @@ pub(crate) fn guard<T>(during: &'static str, function: impl FnOnce() -> T) -> Re
 }
 
 /// The same for a function that may refuse.
-pub(crate) fn run<T>(
+pub(crate) fn run<T, E: std::error::Error + Send + Sync + 'static>(
     during: &'static str,
-    function: impl FnOnce() -> Result<T, plonk::Error>,
+    function: impl FnOnce() -> Result<T, E>,
 ) -> Result<T, Error> {
-    guard(during, function)?.map_err(|source| Error::Halo2 { during, source })
+    guard(during, function)?.map_err(|source| Error::Halo2 {
+        during,
+        source: Box::new(source),
+    })
 }
 
 // === impl Description ===

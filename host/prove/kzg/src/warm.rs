@@ -17,8 +17,9 @@ use crate::{
     SOLC_SETTINGS, SOLC_VERSION, SecondPhase, VerifyingKeys,
     confirm::FoldedKey,
     cost,
-    keys::{check_length, system_sha256},
+    keys::check_length,
     proving::Key,
+    stock::{StockKey, system_sha256},
     stored,
 };
 
@@ -27,7 +28,8 @@ pub(crate) struct WarmKey<O> {
     pub(crate) facts: KeyFacts,
     pub(crate) params: Arc<Params<O>>,
     commitments: Vec<u8>,
-    system_sha256: [u8; 32],
+    /// Only a key over BN254 has one.
+    system_sha256: Option<[u8; 32]>,
     /// The last contract, with its number of witnesses. A worker asks for it before each proof.
     contract: Mutex<Option<(u32, Contract)>>,
 }
@@ -37,20 +39,27 @@ impl<O: Origin> WarmKey<O> {
         let whole = &verifying.params;
         Self {
             params: match key {
-                Key::Own(_) => Arc::new(whole.for_verifying(whole.k(), whole.digest())),
                 Key::Stock(_) => Arc::clone(whole),
+                _ => Arc::new(whole.for_verifying(whole.k(), whole.digest())),
             },
             key,
             facts: facts(&verifying),
-            commitments: verifying.commitments(),
-            system_sha256: system_sha256(&verifying.key),
+            commitments: verifying.key.commitments(),
+            system_sha256: match &*verifying.key {
+                StockKey::Bn254(key) => Some(system_sha256(key)),
+                #[cfg(feature = "bls12-381")]
+                StockKey::Bls12381(_) => None,
+            },
             contract: Mutex::default(),
         }
     }
 
     /// Returns the verifying key, if it is that of stock halo2-axiom.
     pub(crate) fn confirmed_by(&self, stock: &FoldedKey) -> Result<StoredKey, Error> {
-        if !stock.confirms(&self.system_sha256, &self.commitments) {
+        if !self
+            .system_sha256
+            .is_some_and(|system| stock.confirms(&system, &self.commitments))
+        {
             return Err(Error::StoredKey {
                 fault: "differs from that of stock halo2-axiom: empty the worker's folder `proving-keys` and restart \
                         the worker, or set `prover = \"stock\"` in [worker]",
@@ -70,10 +79,9 @@ impl<O: Origin> WarmKey<O> {
         randomness: Option<&mut dyn Randomness>,
     ) -> Result<Proof, Error> {
         let count = u32::try_from(witnesses.len()).unwrap_or(u32::MAX);
-        let params = self.params.halo2();
         let proof = self.key.prove(
             circuit,
-            params,
+            &self.params,
             witnesses,
             second,
             ProofFormat::of(circuit),

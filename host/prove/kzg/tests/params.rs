@@ -12,7 +12,7 @@ use std::{
 };
 
 use aureole_kzg::{
-    CEREMONIES, CeremonyName, Error, Forgeable, K_MAX, K_SLOW, Params, ParamsDir,
+    CEREMONIES, CeremonyName, Curve, Error, Forgeable, K_MAX, K_SLOW, Params, ParamsDir,
     ParamsSource as _, UnsafeSetup,
 };
 use halo2_axiom::{
@@ -323,7 +323,7 @@ fn a_ceremony_that_is_trusted_by_its_fingerprint_serves_only_circuits_that_name_
     );
     let stored = import(&fingerprint).unwrap();
     assert_eq!(kept.list().unwrap(), std::slice::from_ref(&stored));
-    let cut = kept.get_of(Some(&fingerprint), 4).unwrap();
+    let cut = kept.over(Curve::Bn254, Some(&fingerprint), 4).unwrap();
     assert_eq!(cut.digest(), Params::make_forgeable(4).unwrap().digest());
     assert_eq!(kept.get(4).unwrap().digest(), ceremony(4).digest());
 
@@ -333,14 +333,16 @@ fn a_ceremony_that_is_trusted_by_its_fingerprint_serves_only_circuits_that_name_
     )
     .unwrap();
     assert_eq!(
-        kept.get_of(Some("axiom-85"), 5).unwrap_err().code(),
+        kept.over(Curve::Bn254, Some("axiom-85"), 5)
+            .unwrap_err()
+            .code(),
         "ceremony.unknown"
     );
 }
 
 #[test]
 fn each_ceremony_has_one_name() {
-    for known in &CEREMONIES {
+    for known in CEREMONIES {
         assert_eq!(
             known.name.parse::<CeremonyName>().unwrap().known(),
             Some(known)

@@ -17,9 +17,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use aureole_backend::Error;
 use midnight_proofs::{poly::kzg::KZGCommitmentScheme, transcript::CircuitTranscript};
 
+pub use aureole_kzg::MidnightFile as Published;
 pub use backend::Midnight;
 pub use pair::KeyPair;
-pub use params::{K_SLOW, ParamsDir, Published};
+pub use params::{K_SLOW, ParamsDir};
 pub use verifying::constraint_system;
 
 /// The crates whose verifier accepts the proofs.

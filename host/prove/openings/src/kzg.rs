@@ -1,7 +1,13 @@
-//! The first step of both openings of KZG commitments.
+//! What both openings of KZG commitments share.
 
 use aureole_kernels::{Column, Field, jobs, powers};
-use aureole_plonk::PointSet;
+use aureole_plonk::{PointSet, TableSize};
+
+/// A page has little memory, and makes too few proofs to repay full tables.
+pub(crate) const TABLE_SIZE: TableSize = match cfg!(target_family = "wasm") {
+    true => TableSize::SMALL,
+    false => TableSize::FULL,
+};
 
 /// Folds each set's polynomials to q_i by the powers of `within`. Returns them, and `sum_i across^i q_i(X) / Z_i(X)`
 /// without remainders, where Z_i is zero on the set's points.

@@ -1,7 +1,8 @@
 //! KZG commitments with halo2's multipoint opening, as `midnight-proofs` 0.7 and 0.8 have it.
 
+use aureole_ir::{Backend, CheckedCircuit};
 use aureole_kernels::{Bls12381, Column, Curve, Field, jobs, powers};
-use aureole_plonk::{Error, PointSet, Prover, Scheme};
+use aureole_plonk::{Error, PointSet, Prover, Scheme, TableSize};
 
 type Fr = <Bls12381 as Curve>::Scalar;
 
@@ -17,9 +18,17 @@ impl Scheme for Midnight {
     const OPENS_INSTANCE: bool = false;
     const OPENING_MASKS: usize = 0;
     const MIDNIGHT_ROUNDS: bool = true;
-    const SMALL_TABLES: bool = true;
-    // With all four cosets, the circuit for fees would need a third more memory than in Midnight's prover.
-    const TABLE_COSETS_MAX: usize = 2;
+
+    fn table_size(circuit: &CheckedCircuit) -> TableSize {
+        match circuit.circuit().backend {
+            Backend::KzgBls12381 => crate::kzg::TABLE_SIZE,
+            // With all four cosets, the circuit for fees would need a third more memory than in Midnight's prover.
+            _ => TableSize {
+                cosets_max: 2,
+                ..TableSize::SMALL
+            },
+        }
+    }
 
     /// "Multipoint opening argument" in the halo2 book, with rising powers. x1 folds the polynomials of each of the m
     /// sets to q_i. With r_i through their claimed values and Z_i zero on the set's points, the prover commits to f,

@@ -1,7 +1,8 @@
 //! KZG commitments with the opening argument SHPLONK (Boneh, Drake, Fisch and Gabizon, 2020), as halo2-axiom has it.
 
+use aureole_ir::CheckedCircuit;
 use aureole_kernels::{Bn254, Column, Curve, Field, jobs, powers};
-use aureole_plonk::{Error, PointSet, Prover, Scheme};
+use aureole_plonk::{Error, PointSet, Prover, Scheme, TableSize};
 
 type Fr = <Bn254 as Curve>::Scalar;
 
@@ -15,8 +16,10 @@ impl Scheme for Shplonk {
     const BLINDS_COMMITMENTS: bool = false;
     const OPENS_INSTANCE: bool = false;
     const OPENING_MASKS: usize = 0;
-    // A page has little memory, and makes too few proofs to repay full tables.
-    const SMALL_TABLES: bool = cfg!(target_family = "wasm");
+
+    fn table_size(_: &CheckedCircuit) -> TableSize {
+        crate::kzg::TABLE_SIZE
+    }
 
     /// y folds the polynomials of set i to q_i. With r_i through their claimed values and Z_i zero on the set's points,
     /// the prover commits to h, draws u, and commits to `L(X) / (X - u)`:

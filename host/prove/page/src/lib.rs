@@ -18,8 +18,10 @@ pub const FILES: &[(&str, &[u8])] = files!(
     "sandbox.bin",
     "pasta.bin",
     "evm.bin",
+    "bls12-381.bin",
     "pasta-9.params",
     "pasta-10.params",
     "pasta-11.params",
-    "hermez-8.params"
+    "hermez-8.params",
+    "midnight-8.params"
 );

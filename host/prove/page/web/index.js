@@ -14,9 +14,9 @@ export { AureoleError };
 const OPTIONS = ["digest", "key", "params", "setup", "signal", "onProgress", "threads", "pluginTimeoutMs", "pluginMemoryMiB", "filesUrl", "workerUrl"];
 
 /** @type {Record<string, string>} The proving module of each field. */
-const MODULES = { "pallas-base": "pasta.bin", "bn254-scalar": "evm.bin" };
+const MODULES = { "pallas-base": "pasta.bin", "bn254-scalar": "evm.bin", "bls12-381-scalar": "bls12-381.bin" };
 /** The public parameters that the package has. */
-const PARAMETERS = ["pasta-9", "pasta-10", "pasta-11", "hermez-8"];
+const PARAMETERS = ["pasta-9", "pasta-10", "pasta-11", "hermez-8", "midnight-8"];
 
 /**
  * @param {Source} component
@@ -52,8 +52,8 @@ export async function load(component, options) {
         /** @type {{ key_digest: string, proof: string, public_inputs: PublicInput[] }} */
         const { key_digest, proof, public_inputs } = JSON.parse(file);
         if (key_digest !== (await running.keyed()).keyDigest) throw new TypeError("this proof file is of another circuit");
-        if ((await running.described()).backend !== "halo2-kzg") {
-          throw new AureoleError({ code: "circuit.no_contract", message: "only a circuit over BN254 with the Keccak transcript has a contract" });
+        if (!["halo2-kzg", "kzg-bls12-381"].includes((await running.described()).backend)) {
+          throw new AureoleError({ code: "circuit.no_contract", message: "only a circuit with KZG and the Keccak transcript has a contract" });
         }
         const bytes = Uint8Array.from(atob(proof), (byte) => byte.charCodeAt(0));
         return running.call("calldata", bytes, ...public_inputs.flatMap((it) => it.values));
@@ -91,9 +91,9 @@ function hexOf(digest, refusal) {
   return hex.toLowerCase();
 }
 
-/** @param {string} field */
-function moduleFor(field) {
-  if (field in MODULES) return MODULES[field];
+/** @type {(field: string, backend: string) => string} */
+function moduleFor(field, backend) {
+  if (backend !== "midnight") return MODULES[field];
   throw new AureoleError({ code: "circuit.backend", message: 'this plugin is for Midnight: import "aureole-prove/midnight"' });
 }
 
@@ -105,7 +105,7 @@ function moduleFor(field) {
  */
 async function setupFor(needed, setup, limits, signal) {
   const { k, ceremony } = needed;
-  const name = ceremony === "hermez" ? `hermez-${Math.max(k, 8)}` : `${ceremony ?? "pasta"}-${k}`;
+  const name = ceremony === "hermez" || ceremony === "midnight" ? `${ceremony}-${Math.max(k, 8)}` : `${ceremony ?? "pasta"}-${k}`;
   if (PARAMETERS.includes(name)) return own(`${name}.params`, limits);
   if (setup) return bytesOf(typeof setup === "function" ? await setup(needed) : setup, signal);
   // The module computes the parameters over Pasta.

@@ -16,7 +16,7 @@ import { Session } from "./session.js";
  * @property {string} [digest]
  * @property {string} [key] The expected verifying key.
  * @property {string | Bytes} [params]
- * @property {(field: string) => string} module Names the proving module.
+ * @property {(field: string, backend: string) => string} module Names the proving module.
  * @property {(needed: Needed, signal: AbortSignal) => Promise<Bytes>} setup Loads the public parameters.
  * @property {Bytes} [verifyingKey] Only Midnight gives it, and gets no proof files.
  * @property {Limits} limits
@@ -122,13 +122,13 @@ class Running extends Session {
 
   async #makeKeys() {
     const { module, setup, key, verifyingKey = "", limits } = this.#plan;
-    const [{ field, ceremony }, { threads, allMemory }] = [await this.described(), this.#mode];
+    const [{ field, backend, ceremony }, { threads, allMemory }] = [await this.described(), this.#mode];
     this.onStage?.("circuit");
-    const packed = await own(module(field), limits);
+    const packed = await own(module(field, backend), limits);
     this.#hasThreads = threads > 1;
     /** @type {number} */
     const k = await this.call("circuit", packed, threads, !verifyingKey, allMemory).catch(naming(packed, /^file\./));
-    const needed = field === "bn254-scalar" ? { field, k, ceremony } : { field, k };
+    const needed = ceremony ? { field, k, ceremony } : { field, k };
     const name = Object.values(needed).join("-");
     this.onStage?.("keys");
     const kept = await cached(name);

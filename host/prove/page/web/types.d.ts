@@ -29,7 +29,7 @@ export interface Limits {
 
 /** The public parameters that a circuit needs. */
 export interface Needed {
-  /** `pallas-base`, or `bn254-scalar` for Ethereum. */
+  /** `pallas-base`, or for Ethereum `bn254-scalar` or `bls12-381-scalar`. */
   field: string;
   /** The circuit has 2^k rows. */
   k: number;

@@ -38,7 +38,7 @@ pub struct Committer<'a, S: Scheme> {
 /// A column, its blind, and whether many of its rows equal the next one.
 type RoundColumn<'a, F> = (&'a Column<F>, F, bool);
 
-/// Copies of the generators in [a small table](Scheme::SMALL_TABLES). Twice as many save under a tenth of the additions.
+/// Copies of the generators in [a small table](crate::TableSize::is_small). Twice as many save under a tenth of the additions.
 const SMALL_COPIES: usize = 10;
 
 /// The most rows with a table for steps. For more, its memory saves more time as a key's values on cosets.

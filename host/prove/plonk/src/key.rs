@@ -23,9 +23,9 @@ pub use self::{
     file::KeyStore,
 };
 use crate::{
-    Budget, Committer, Generators, Mask, Point, Scalar, Scheme, Selectors, budget::Reservation,
-    constraints::Programs, generators::Tables, openings::Queries, permutation::Permutation,
-    quotient, selectors, slots::Slots,
+    Budget, Committer, Generators, Mask, Point, Scalar, Scheme, Selectors, TableSize,
+    budget::Reservation, constraints::Programs, generators::Tables, openings::Queries,
+    permutation::Permutation, quotient, selectors, slots::Slots,
 };
 
 /// A circuit's fixed polynomials and compiled constraints.
@@ -47,6 +47,7 @@ pub struct ProvingKey<S: Scheme> {
     pub(crate) coefficients: Vec<Column<Scalar<S>>>,
     generators: Arc<Generators<S::Curve>>,
     table_budget: Budget,
+    table_size: TableSize,
     tables: OnceLock<KeyTables<S::Curve>>,
     /// Set by the one call that makes the tables.
     makes_tables: AtomicBool,
@@ -103,6 +104,7 @@ impl<S: Scheme> ProvingKey<S> {
             coefficients: Vec::new(),
             generators,
             table_budget,
+            table_size: S::table_size(circuit),
             tables: OnceLock::new(),
             makes_tables: AtomicBool::new(false),
             has_proved: AtomicBool::new(false),
@@ -193,15 +195,19 @@ impl<S: Scheme> ProvingKey<S> {
         if self.makes_tables.swap(true, Ordering::Relaxed) {
             return;
         }
+        let TableSize {
+            is_small,
+            cosets_max,
+        } = self.table_size;
         let (generators, shifts) = (
-            self.generators.tables(&self.table_budget, S::SMALL_TABLES),
+            self.generators.tables(&self.table_budget, is_small),
             quotient::shifts(&self.shape),
         );
         let element = Column::<Scalar<S>>::element_bytes(self.arithmetic());
         let column = (self.domain.rows() * element) as u64;
-        let all = (shifts.len().min(S::TABLE_COSETS_MAX) * self.coefficients.len()) as u64;
+        let all = (shifts.len().min(cosets_max) * self.coefficients.len()) as u64;
         // Small tables of generators save more time for their bytes, so some room stays for those of other sizes.
-        let spared = u64::from(S::SMALL_TABLES) * (self.table_budget.limit() / 4);
+        let spared = u64::from(is_small) * (self.table_budget.limit() / 4);
         let reserved = self
             .table_budget
             .reserve(|left| (left.saturating_sub(spared) / column).min(all) * column);

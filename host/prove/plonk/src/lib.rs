@@ -37,5 +37,5 @@ pub use prove::{CommitPhase, SecondPhase, Synthesis};
 pub use repeat::{Attempt, on_card_or_processor};
 #[cfg(feature = "os-random")]
 pub use scheme::OsRandomness;
-pub use scheme::{Mask, Point, Prover, Randomness, Scalar, Scheme, Transcript};
+pub use scheme::{Mask, Point, Prover, Randomness, Scalar, Scheme, TableSize, Transcript};
 pub use selectors::{SelectorColumn, Selectors};

@@ -6,7 +6,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
-use aureole_ir::{CheckedCircuit, Query};
+use aureole_ir::{Backend, CheckedCircuit, Query};
 use aureole_kernels::{Column, Field};
 
 use crate::{
@@ -104,9 +104,14 @@ impl Queries {
                 (table, 0),
             ]
         };
+        let is_release_08 = circuit.circuit().backend == Backend::KzgBls12381;
         Self {
-            committed_instances: committed_instances::<S>(),
-            has_order_of_midnight_08: false,
+            committed_instances: if is_release_08 {
+                0
+            } else {
+                committed_instances::<S>()
+            },
+            has_order_of_midnight_08: is_release_08,
             instance: list(slots.instance.start, &system.instance_queries),
             trash: slots.trash.clone().map(|slot| (slot, 0)).collect(),
             advice: list(slots.advice.start, &system.advice_queries),

@@ -2,6 +2,7 @@
 
 use std::{fmt, io};
 
+use aureole_ir::CheckedCircuit;
 use aureole_kernels::{Affine, Column, Curve, Field, Jacobian, Wiped, jobs};
 
 use crate::{Committer, Error, PointSet};
@@ -39,12 +40,11 @@ pub trait Scheme: Sized + 'static {
     /// - The quotient's pieces have n - 1 coefficients, and a random one.
     const MIDNIGHT_ROUNDS: bool = false;
 
-    /// Whether a key's tables have at most ten copies of the generators, and by default no values on cosets. A proof
-    /// then takes more time and less memory.
-    const SMALL_TABLES: bool = false;
-
-    /// The most cosets on which a key's tables have the values of its polynomials.
-    const TABLE_COSETS_MAX: usize = if Self::SMALL_TABLES { 0 } else { usize::MAX };
+    /// How much of their budget the tables of a circuit's key may use.
+    #[must_use]
+    fn table_size(_circuit: &CheckedCircuit) -> TableSize {
+        TableSize::FULL
+    }
 
     /// Proves the evaluations that the transcript has.
     ///
@@ -54,6 +54,29 @@ pub trait Scheme: Sized + 'static {
         prover: &mut Prover<'_, Self>,
         sets: &[PointSet<'_, Scalar<Self>>],
     ) -> Result<(), Error>;
+}
+
+/// What a key's tables have at most. With less, a proof takes more time and less memory.
+#[derive(Clone, Copy, Debug)]
+pub struct TableSize {
+    /// Whether they have at most ten copies of the generators.
+    pub is_small: bool,
+    /// The most cosets on which they have the values of the key's polynomials.
+    pub cosets_max: usize,
+}
+
+impl TableSize {
+    /// All that the budget allows.
+    pub const FULL: Self = Self {
+        is_small: false,
+        cosets_max: usize::MAX,
+    };
+
+    /// The least that still repays its time.
+    pub const SMALL: Self = Self {
+        is_small: true,
+        cosets_max: 0,
+    };
 }
 
 /// The Fiat-Shamir transcript. What is *written* is part of the proof; what is *common* is only hashed.

@@ -18,20 +18,23 @@ pub const BACKENDS: &[&str] = &[
     "halo2-kzg-poseidon",
     #[cfg(feature = "evm")]
     "halo2-kzg-blake2b",
+    #[cfg(feature = "evm")]
+    "kzg-bls12-381",
     #[cfg(feature = "midnight")]
     "midnight",
 ];
 
-/// The proof systems that need a ceremony: how each is opened, and how its files are found.
-const WITH_CEREMONY: &[(Open, ListFiles)] = &[
+/// The proof systems that need a ceremony.
+const WITH_CEREMONY: &[Open] = &[
     #[cfg(feature = "evm")]
-    (kzg::open, kzg::files),
+    |folder, setup, options| kzg::open(aureole_kzg::Curve::Bn254, folder, setup, options),
+    #[cfg(feature = "evm")]
+    |folder, setup, options| kzg::open(aureole_kzg::Curve::Bls12381, folder, setup, options),
     #[cfg(feature = "midnight")]
-    (midnight::open, midnight::files),
+    midnight::open,
 ];
 
 type Open = fn(&Path, Setup, Options) -> Result<Box<dyn Backend>, Error>;
-type ListFiles = fn(&Path) -> Result<Vec<CeremonyFile>, Error>;
 
 /// Whether a proof system of this build needs the parameters of a ceremony.
 pub const USES_CEREMONY: bool = !WITH_CEREMONY.is_empty();
@@ -74,7 +77,7 @@ impl Backends {
             ipa: Halo2Ipa::with_options(ParamsDir::open(params_dir)?, options),
             with_ceremony: WITH_CEREMONY
                 .iter()
-                .map(|(open, _)| open(ceremony_dir, setup, options))
+                .map(|open| open(ceremony_dir, setup, options))
                 .collect::<Result<_, _>>()?,
             key_cache_bytes: options.key_cache_bytes,
             card: None,
@@ -161,7 +164,7 @@ impl Backends {
                 params.map_err(io::Error::other)?.write(&mut file)?;
             }
             #[cfg(feature = "evm")]
-            aureole_ir::Backend::Halo2Kzg { .. } => {
+            aureole_ir::Backend::Halo2Kzg { .. } | aureole_ir::Backend::KzgBls12381 => {
                 use aureole_kzg::{ParamsDir, ParamsSource as _};
                 let params = ParamsDir::open(ceremony_dir).and_then(|dir| dir.of(circuit));
                 params.map_err(io::Error::other)?.write(&mut file)?;
@@ -219,7 +222,9 @@ impl Backends {
 pub fn crates(backend: &aureole_ir::Backend, setup: Setup) -> String {
     let (crates, setup) = match (backend.base(), setup) {
         #[cfg(feature = "evm")]
-        (aureole_ir::Backend::Halo2Kzg { .. }, _) => (aureole_kzg::CRATES, setup),
+        (aureole_ir::Backend::Halo2Kzg { .. }, _) => (aureole_kzg::Curve::Bn254.crates(), setup),
+        #[cfg(feature = "evm")]
+        (aureole_ir::Backend::KzgBls12381, _) => (aureole_kzg::Curve::Bls12381.crates(), setup),
         #[cfg(feature = "midnight")]
         (aureole_ir::Backend::Midnight(_), _) => (aureole_midnight::CRATES, setup),
         _ => (aureole_ipa::CRATES, Setup::Ceremony),
@@ -248,35 +253,43 @@ pub struct CeremonyFile {
 ///
 /// # Errors
 /// If the folder cannot be read.
+#[cfg_attr(
+    not(feature = "evm"),
+    expect(unused_variables, reason = "only KZG has a ceremony")
+)]
 pub fn ceremony_files(folder: &Path) -> Result<Vec<CeremonyFile>, Error> {
-    let mut files = Vec::new();
-    for (_, list) in WITH_CEREMONY {
-        files.extend(list(folder)?);
-    }
-    Ok(files)
+    #[cfg(feature = "evm")]
+    return kzg::files(folder);
+    #[cfg(not(feature = "evm"))]
+    Ok(Vec::new())
 }
 
 #[cfg(feature = "evm")]
 mod kzg {
-    use aureole_kzg::{Halo2Kzg, K_SLOW, ParamsDir, UnsafeSetup};
+    use aureole_kzg::{Curve, Halo2Kzg, ParamsDir, UnsafeSetup};
 
     use super::{Backend, Error, Options, Path, Setup};
 
     pub(super) fn open(
+        curve: Curve,
         folder: &Path,
         setup: Setup,
         options: Options,
     ) -> Result<Box<dyn Backend>, Error> {
         Ok(match setup {
-            Setup::Ceremony => Box::new(Halo2Kzg::with_options(ParamsDir::open(folder)?, options)),
-            Setup::Unsafe => Box::new(Halo2Kzg::with_options(UnsafeSetup::beside(folder), options)),
+            Setup::Ceremony => {
+                Box::new(Halo2Kzg::with_options(ParamsDir::open(folder)?, options).over(curve))
+            }
+            Setup::Unsafe => {
+                Box::new(Halo2Kzg::with_options(UnsafeSetup::beside(folder), options).over(curve))
+            }
         })
     }
 
     pub(super) fn files(folder: &Path) -> Result<Vec<super::CeremonyFile>, Error> {
         let all = ParamsDir::open(folder)?.list()?;
         let worth = all.iter().filter(|file| {
-            file.k >= K_SLOW
+            file.k >= file.curve.k_slow()
                 || !all
                     .iter()
                     .any(|other| other.ceremony == file.ceremony && other.k > file.k)
@@ -295,7 +308,7 @@ mod kzg {
 mod midnight {
     use aureole_midnight::{Midnight, ParamsDir};
 
-    use super::{Backend, CeremonyFile, Error, Options, Path, Setup};
+    use super::{Backend, Error, Options, Path, Setup};
 
     pub(super) fn open(
         folder: &Path,
@@ -307,20 +320,5 @@ mod midnight {
             Setup::Unsafe => ParamsDir::within(folder).forgeable(),
         };
         Ok(Box::new(Midnight::new(params, options)))
-    }
-
-    pub(super) fn files(folder: &Path) -> Result<Vec<CeremonyFile>, Error> {
-        let dir = ParamsDir::within(folder);
-        let largest = dir.list().last();
-        let worth = dir
-            .list()
-            .filter(|file| file.k >= aureole_midnight::K_SLOW || Some(*file) == largest);
-        let files = worth.map(|file| CeremonyFile {
-            ceremony: aureole_ir::Midnight::CEREMONY.to_owned(),
-            k: file.k,
-            digest: file.digest(),
-            path: dir.path(file),
-        });
-        Ok(files.collect())
     }
 }

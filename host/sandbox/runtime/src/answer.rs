@@ -17,7 +17,7 @@ pub(crate) use crate::portable::records as wit;
 use crate::{Error, Limits, Problem, text};
 
 /// The proof systems that circuits may be for, with their fields.
-const PROOF_SYSTEMS: [ProofSystem; 5] = [
+const PROOF_SYSTEMS: [ProofSystem; 6] = [
     ProofSystem {
         backend: ir::Backend::Halo2Ipa,
         field: ir::Field::PallasBase,
@@ -25,6 +25,10 @@ const PROOF_SYSTEMS: [ProofSystem; 5] = [
     ProofSystem::bn254(ir::Transcript::Keccak),
     ProofSystem::bn254(ir::Transcript::Poseidon),
     ProofSystem::bn254(ir::Transcript::Blake2b),
+    ProofSystem {
+        backend: ir::Backend::KzgBls12381,
+        field: ir::Field::Bls12381Scalar,
+    },
     ProofSystem {
         backend: ir::Backend::Midnight(ir::Midnight {
             trash_arguments: 0,

@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::Context as _;
-use aureole_servers::Need;
 use serde_json::json;
 
 use crate::{shell, tools, wasm};
@@ -13,7 +12,7 @@ use crate::{shell, tools, wasm};
 pub(crate) const TARGET: &str = "wasm32-wasip1-threads";
 
 /// Makes cargo build the modules, which no other build can link.
-pub(crate) const MODULES: &str = "--features=aureole-prove-wasm/modules";
+pub(crate) const MODULES: &str = "--features=aureole-prove-wasm/bls12-381";
 
 const RUSTFLAGS: [&str; 4] = [
     // Tells `aureole-ipa` that `halo2_proofs` has them.
@@ -26,33 +25,49 @@ const RUSTFLAGS: [&str; 4] = [
     "-Cllvm-args=-inline-max-stacksize=200",
 ];
 
+/// For each feature, its programs and the modules that they become. Only the users of BLS12-381 download its code.
+const BUILDS: [(&str, &[(&str, &str)]); 2] = [
+    (
+        "modules",
+        &[("sandbox", "sandbox"), ("pasta", "pasta"), ("evm", "evm")],
+    ),
+    (
+        "bls12-381",
+        &[("evm", "bls12-381"), ("midnight", "midnight")],
+    ),
+];
+
 /// Writes the modules into a folder.
 pub(crate) fn build(workspace: &Path, out: &Path) -> anyhow::Result<()> {
-    tools::install(&[Need::Zig]);
     shell::step("building the prover as WebAssembly");
-    let mut cargo = wasm::cargo(workspace, TARGET, "prover", &RUSTFLAGS)?;
-    // Unlike a `[patch]`, such an override leaves the lock file as it is.
     let paths = json!([halo2_with_constructors(workspace)?]);
-    cargo.args(["--config", &format!("paths={paths}")]);
-    cargo.env("RUSTC_WRAPPER", workspace.join("host/prove/wasm/rustc.sh"));
-    // Midnight's curve is written in C. Zig has a pinned clang, so every machine gets the same bytes.
-    cargo.env("ZIG_PYTHON", Need::Zig.require()?);
-    cargo.env(
-        format!("CC_{TARGET}"),
-        workspace.join("host/prove/wasm/clang.sh"),
-    );
-    cargo.env(
-        format!("AR_{TARGET}"),
-        format!("{} -m ziglang ar", Need::Zig.require()?.display()),
-    );
-    shell::run(cargo.args(["--keep-going", "--package=aureole-prove-wasm", MODULES]))?;
-    let names = ["sandbox", "pasta", "evm", "midnight"];
-    let files = names.map(|name| out.join(format!("{name}.bin")));
-    for (name, file) in names.iter().zip(&files) {
-        fs::write(
-            file,
-            wasm::lowered(workspace, &format!("{TARGET}/prover/{name}.wasm"))?,
+    let mut files = Vec::new();
+    for (feature, programs) in BUILDS {
+        let mut cargo = wasm::cargo(workspace, TARGET, "prover", &RUSTFLAGS)?;
+        // Unlike a `[patch]`, such an override leaves the lock file as it is.
+        cargo.args(["--config", &format!("paths={paths}")]);
+        cargo.env("RUSTC_WRAPPER", workspace.join("host/prove/wasm/rustc.sh"));
+        cargo.args([
+            "--keep-going",
+            "--package=aureole-prove-wasm",
+            "--features",
+            feature,
+        ]);
+        shell::run(
+            cargo.args(
+                programs
+                    .iter()
+                    .map(|(program, _)| format!("--bin={program}")),
+            ),
         )?;
+        for (program, module) in programs {
+            let file = out.join(format!("{module}.bin"));
+            fs::write(
+                &file,
+                wasm::lowered(workspace, &format!("{TARGET}/prover/{program}.wasm"))?,
+            )?;
+            files.push(file);
+        }
     }
     shrink(workspace, &files)?;
     wasm::compress(workspace, &files)

@@ -120,7 +120,9 @@ const ARROWS: &[(&str, &[&str])] = &[
     ),
     (
         "host/prove/midnight",
-        &["files", "ir", "backend", "kernels", "plonk", "openings"],
+        &[
+            "files", "ir", "backend", "kernels", "kzg", "plonk", "openings",
+        ],
     ),
     (
         "host/prove/prover",

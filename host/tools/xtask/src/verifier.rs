@@ -16,8 +16,8 @@ pub(crate) const TARGET: &str = "wasm32-wasip1";
 /// Starts rustc. halo2-base turns on threads in halo2-axiom, and cargo cannot turn them off.
 const WITHOUT_THREADS: &str = "host/sandbox/build/src/without-threads.sh";
 
-/// Bytes of the packed file. With the scripts, the package stays below 1.1 MB.
-const PACKED_BYTES_MAX: u64 = 1_080_000;
+/// Bytes of the packed file. With the scripts, the package stays below 1.25 MB.
+const PACKED_BYTES_MAX: u64 = 1_220_000;
 
 /// The modulus of BN254's scalar field, and 1 in Montgomery form: the low half, then the high one.
 const MODULUS: [u128; 2] = [

@@ -5,6 +5,7 @@ use std::process::Command;
 use std::{env, fs};
 
 use anyhow::Context as _;
+use aureole_servers::Need;
 
 use crate::{shell, tools};
 
@@ -45,6 +46,20 @@ pub(crate) fn cargo(
         "CARGO_ENCODED_RUSTFLAGS",
         [&[&*flags], rustflags].concat().join("\u{1f}"),
     );
+    if target.starts_with("wasm32-wasi") {
+        // BLS12-381 is written in C. Zig has a pinned clang, so every machine gets the same bytes.
+        tools::install(&[Need::Zig]);
+        let python = Need::Zig.require()?;
+        cargo.env(
+            format!("AR_{target}"),
+            format!("{} -m ziglang ar", python.display()),
+        );
+        cargo.env(
+            format!("CC_{target}"),
+            workspace.join("host/prove/wasm/clang.sh"),
+        );
+        cargo.env("ZIG_PYTHON", python);
+    }
     Ok(cargo)
 }
 

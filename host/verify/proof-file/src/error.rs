@@ -50,8 +50,8 @@ pub enum Error {
          author, and not with the proof"
     )]
     NoCircuit,
-    /// The file is not of a proof over BN254.
-    #[error("only a proof over BN254 has a small file: send the whole file")]
+    /// The file is not of a proof over BN254 or BLS12-381.
+    #[error("only a proof over BN254 or BLS12-381 has a small file: send the whole file")]
     NoSmallForm,
     /// A key file is of another kind, or damaged.
     #[error("the key file cannot be used: {0}; write one with `aureole verifying-key export`")]

@@ -10,7 +10,7 @@ use crate::{Bytes, CircuitBytes, Error, FORMAT, Presentation};
 /// Names the format of key files. A reader refuses any other.
 pub const KEY_FORMAT: &str = "aureole-key/1";
 
-/// The verifying key of a circuit over BN254. Its recipient trusts all of it, so it must not come with the proof.
+/// The verifying key of a circuit over BN254 or BLS12-381. Its recipient trusts all of it, so it must not come with the proof.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KeyFile {

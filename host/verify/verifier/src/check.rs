@@ -336,6 +336,8 @@ fn find_key(
         Backend::Halo2Kzg { .. } | Backend::Halo2KzgWith { .. } => {
             crate::evm::find_key(statement, recipient, group)?
         }
+        #[cfg(feature = "bls12-381")]
+        Backend::KzgBls12381 => crate::evm::find_key(statement, recipient, group)?,
         other => return Err(Error::Backend(other.name())),
     };
     Ok(match &found.key_digest {

@@ -34,8 +34,8 @@ pub enum Error {
     },
     /// This build lacks the circuit's proof system.
     #[error(
-        "this program cannot verify proofs of {0}: for Ethereum, build it with the feature `evm`; \
-         for Midnight, ask a node"
+        "this program cannot verify proofs of {0}: for Ethereum, build it with the feature `evm`, or \
+         `bls12-381` for that curve; for Midnight, ask a node"
     )]
     Backend(&'static str),
     /// The public parameters are missing, or the caller declined the work.

@@ -1,4 +1,4 @@
-//! Finds the key of a proof over BN254: the file's verifying key, or one made with a ceremony's parameters.
+//! Finds the key of a proof with KZG: the file's verifying key, or one made with a ceremony's parameters.
 
 use aureole_kzg::{CeremonyName, Error as KzgError};
 use aureole_proof_file::ProofFile;
@@ -20,7 +20,9 @@ pub(crate) fn find_key(
     let Statement { file, circuit, .. } = *statement;
     let named = CeremonyName::of(circuit.circuit()).map_err(Error::key)?;
     let stored = file.verifying_key.as_ref().map(|key| key.0.as_slice());
-    let used = stored.map_or(Ok(named), CeremonyName::of_stored_key);
+    let used = stored.map_or(Ok(named), |stored| {
+        CeremonyName::of_stored_key(circuit, stored)
+    });
     let used = used.map_err(Error::key)?;
     // Without a key in the file, the recipient imported the parameters, and so trusts their ceremony.
     let refusal = refusal(file, named, used);
@@ -90,7 +92,7 @@ pub(crate) fn accepted(key: &Key, used: CeremonyName) -> Finding {
     }
 }
 
-/// Tells a proof that does not hold from a failure of halo2-axiom.
+/// Tells a proof that does not hold from a failure of the upstream verifier.
 pub(crate) fn fault(result: Result<(), KzgError>) -> Result<Fault, Error> {
     match result {
         Ok(()) => Ok(None),

@@ -16,14 +16,14 @@ use crate::check::{Finding, Statement};
 use crate::error::quoted;
 use crate::{Error, Recipient, evm};
 
-/// Makes the key file of a circuit over BN254. `verifying_key` has the bytes of that member of a proof file.
+/// Makes the key file of a circuit over BN254 or BLS12-381. `verifying_key` has the bytes of that member of a proof file.
 ///
 /// If either came from somebody else, compare the result's `key_digest` with one that you trust.
 ///
 /// # Errors
 /// [`Error::Key`] for a key that does not fit the circuit, or that allows forged proofs.
 pub fn key_file(circuit: &CheckedCircuit, verifying_key: &[u8]) -> Result<KeyFile, Error> {
-    let ceremony = CeremonyName::of_stored_key(verifying_key).map_err(Error::key)?;
+    let ceremony = CeremonyName::of_stored_key(circuit, verifying_key).map_err(Error::key)?;
     if ceremony.is_forgeable() {
         return Err(Error::key(evm::FORGEABLE));
     }
@@ -57,7 +57,7 @@ pub(crate) fn find_key(
     if read.digest != key.key_digest {
         return Err(damaged("its key does not have the digest that it names"));
     }
-    let ceremony = CeremonyName::of_stored_key(stored).map_err(damaged)?;
+    let ceremony = CeremonyName::of_stored_key(statement.circuit, stored).map_err(damaged)?;
     if ceremony.to_string() != key.ceremony {
         let said = quoted(&key.ceremony);
         return Err(damaged(format!(

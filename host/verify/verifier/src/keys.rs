@@ -14,9 +14,6 @@ use sha2::{Digest as _, Sha256};
 use crate::cache::Cache;
 use crate::{Error, Reason, ReasonCode};
 
-/// Bytes of parameters for each row, on either curve: a point in each of two bases.
-const PARAMS_ROW_BYTES: u64 = 2 * 64;
-
 /// A proof's public inputs, 32 bytes each, and the proof.
 pub(crate) type Claim<'a> = (&'a [u8], &'a [u8]);
 
@@ -61,7 +58,7 @@ impl Cache<Key> {
         })
     }
 
-    /// The key of a circuit over BN254, made with its ceremony's parameters.
+    /// The key of a circuit with KZG, made with its ceremony's parameters.
     #[cfg(feature = "evm")]
     pub(crate) fn of_ceremony(
         &self,
@@ -76,7 +73,7 @@ impl Cache<Key> {
         })
     }
 
-    /// The key of a circuit over BN254, read from a file's bytes. `circuit` may be the outline of the `whole` one.
+    /// The key of a circuit with KZG, read from a file's bytes. `circuit` may be the outline of the `whole` one.
     #[cfg(feature = "evm")]
     pub(crate) fn stored(
         &self,
@@ -99,7 +96,12 @@ fn id(source: &str, circuit: &CheckedCircuit) -> Sha256 {
 }
 
 pub(crate) fn params_bytes(circuit: &CheckedCircuit) -> u64 {
-    u64::from(circuit.shape().rows) * PARAMS_ROW_BYTES
+    let point = match circuit.circuit().field {
+        aureole_ir::Field::Bls12381Scalar => 96,
+        _ => 64,
+    };
+    // Each row has a point in each of two bases.
+    u64::from(circuit.shape().rows) * 2 * point
 }
 
 // === impl Key ===

@@ -31,7 +31,7 @@ for (const name of ["own", "cdn", "index", "esm", "iife"]) writeFileSync(`${name
 for (const format of ["esm", "iife"]) {
   execFileSync(`${tools}/node_modules/.bin/esbuild`, ["index.js", "--bundle", `--format=${format}`, `--outfile=${format}.js`]);
 }
-assert(gzipSync(readFileSync("esm.js")).length <= 1_100_000);
+assert(gzipSync(readFileSync("esm.js")).length <= 1_250_000);
 execFileSync(`${tools}/node_modules/.bin/vite`, ["build", "--base=./", "--outDir=vite"]);
 
 const { chromium } = createRequire(`${tools}/package.json`)("playwright-core");

@@ -175,6 +175,7 @@ mod json {
         #[must_use]
         pub fn new(input: &Value, schema: &Value) -> Self {
             let (mut document, mut lists) = (Self::default(), Vec::new());
+            document.is_direct = schema["x-direct"] == true;
             document.read(input, "", &mut lists);
             let extended = |pointer: &str, extend: &dyn Fn(&mut Value) -> Option<()>| {
                 let mut input = input.clone();
@@ -205,7 +206,6 @@ mod json {
                     })
             });
             document.extensions = longer.chain(fuller).take(EXTENSIONS_MAX).collect();
-            document.is_direct = schema["x-direct"] == true;
             document
         }
 
@@ -219,6 +219,8 @@ mod json {
                     }
                     self.end.push(']');
                 }
+                // It has no number, and so no cell.
+                Value::Array(_) if self.is_direct => self.end += "[]",
                 Value::Object(fields) => {
                     self.end.push('{');
                     for (at, (name, field)) in fields.iter().enumerate() {

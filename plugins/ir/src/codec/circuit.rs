@@ -65,6 +65,7 @@ pub(super) fn write(w: &mut Writer, circuit: &Circuit) {
             w.array(&midnight.key_header);
             w.array(&midnight.key_digest);
         }
+        Backend::KzgBls12381 => w.tag(7),
     }
     match circuit.field {
         Field::PallasBase => w.tag(1),
@@ -114,6 +115,7 @@ pub(super) fn read_head(r: &mut Reader<'_>) -> Result<Head, DecodeError> {
                 key_header: r.array("the verifying key's header")?,
                 key_digest: r.array("the verifying key's digest")?,
             }),
+            7 => Backend::KzgBls12381,
             other => return Err(tag("backend", other)),
         }
         .with_transcript(transcript),

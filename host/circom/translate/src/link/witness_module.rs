@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use aureole_circom_check::R1cs;
 use aureole_circom_tables::{Input, Memory};
-use aureole_ir::Field;
 use wasmparser::{Operator, WasmFeatures};
 
 use super::module::{Body, Module};
@@ -62,11 +61,8 @@ impl<'a> WitnessModule<'a> {
     /// Finds the table from wires to labels, which the R1CS has too, and takes it and the short segments out.
     fn sort_data(&mut self, r1cs: &R1cs) -> Result<(), ModuleError> {
         let data = &self.module.data;
-        if !data
-            .iter()
-            .any(|(_, bytes)| *bytes == Field::Bn254Scalar.modulus())
-        {
-            return Err(other_compilation("it is over another prime than `bn128`"));
+        if !data.iter().any(|(_, bytes)| *bytes == r1cs.field.modulus()) {
+            return Err(other_compilation("it is over another prime"));
         }
         let labels = Vec::from_iter(r1cs.labels.iter().map(|&label| label as u32));
         let table = Vec::from_iter(labels.iter().flat_map(|label| label.to_le_bytes()));

@@ -1,8 +1,6 @@
 //! Writes each constraint `A * B = C` as a polynomial. Short factors are multiplied out, and long ones get a wire.
 
-use aureole_bn254::Fr;
-use aureole_circom_check::R1cs;
-use ff::Field as _;
+use aureole_circom_check::{R1cs, Scalar};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Power;
@@ -12,13 +10,13 @@ use crate::system::{Added, Id, System};
 /// Factors with more products of wires than this take fewer rows with a wire each.
 const PRODUCTS_MAX: usize = 4;
 
-struct Expander<'a> {
-    system: &'a mut System,
+struct Expander<'a, F> {
+    system: &'a mut System<F>,
     /// The wires of long factors. Constraints with proportional factors share one.
     factors: FxHashMap<Direction, Added>,
 }
 
-pub(super) fn expand(r1cs: &R1cs, powers: &[Power], system: &mut System) {
+pub(super) fn expand<F: Scalar>(r1cs: &R1cs, powers: &[Power], system: &mut System<F>) {
     let of_powers = FxHashSet::from_iter(
         powers
             .iter()
@@ -45,18 +43,18 @@ pub(super) fn expand(r1cs: &R1cs, powers: &[Power], system: &mut System) {
         let Some(product) = a.times(&b) else {
             unreachable!("the gate has each product of two wires");
         };
-        expander.system.set(id, product.plus(-Fr::ONE, &c));
+        expander.system.set(id, product.plus(-F::ONE, &c));
     }
 }
 
-impl Expander<'_> {
+impl<F: Scalar> Expander<'_, F> {
     /// For each factor that is better off with a wire, that wire's definition.
     fn definitions(
         &mut self,
-        a: &Polynomial,
-        b: &Polynomial,
-        c: &Polynomial,
-    ) -> [Option<Polynomial>; 2] {
+        a: &Polynomial<F>,
+        b: &Polynomial<F>,
+        c: &Polynomial<F>,
+    ) -> [Option<Polynomial<F>>; 2] {
         let inverses = &mut self.system.inverses;
         let left = a.variable_terms();
         let right = b.variable_terms();
@@ -68,7 +66,7 @@ impl Expander<'_> {
             let with_r = a.scaled(inverses.of(left[0].1));
             let s = b.coefficient(Monomial::One) * inverses.of(right[0].1);
             let gap = with_r.coefficient(Monomial::One) - s;
-            if gap != Fr::ZERO {
+            if gap != F::ZERO {
                 let bit = with_r.scaled(inverses.of(gap));
                 return [Some(bit.clone()), Some(bit)];
             }
@@ -82,10 +80,10 @@ impl Expander<'_> {
     fn shorten(
         &mut self,
         id: Id,
-        factor: &Polynomial,
-        definition: &Polynomial,
-        other: &Polynomial,
-    ) -> Polynomial {
+        factor: &Polynomial<F>,
+        definition: &Polynomial<F>,
+        other: &Polynomial<F>,
+    ) -> Polynomial<F> {
         let system = &mut *self.system;
         let direction = system.inverses.direction(definition.terms());
         let added = *self

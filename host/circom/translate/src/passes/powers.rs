@@ -1,6 +1,6 @@
 //! Makes one term of the three constraints of a fifth power: `x * x = u`, `u * u = v` and `v * x = anything`.
 
-use aureole_circom_check::R1cs;
+use aureole_circom_check::{R1cs, Scalar};
 use aureole_circom_tables::Wire;
 use rustc_hash::FxHashMap;
 
@@ -26,10 +26,10 @@ pub(super) struct Square {
 }
 
 /// The fifth powers whose inner wires occur nowhere else, unless they are too few.
-pub(super) fn find(r1cs: &R1cs, system: &mut System) -> Vec<Power> {
+pub(super) fn find<F: Scalar>(r1cs: &R1cs, system: &mut System<F>) -> Vec<Power> {
     let mut occurrences = vec![0_u8; r1cs.labels.len()];
     // By the wire of each square: its constraint, and its root.
-    let mut squares = FxHashMap::<Wire, (Id, Polynomial)>::default();
+    let mut squares = FxHashMap::<Wire, (Id, Polynomial<F>)>::default();
     for (id, sides) in (0..).zip(r1cs.constraints()) {
         let [a, b, c] = sides.map(Polynomial::from);
         for wire in a.wires().chain(b.wires()).chain(c.wires()) {
@@ -45,7 +45,7 @@ pub(super) fn find(r1cs: &R1cs, system: &mut System) -> Vec<Power> {
         return Vec::new();
     }
 
-    let mut power = |fifth: Id, v: &Polynomial, x: &Polynomial| {
+    let mut power = |fifth: Id, v: &Polynomial<F>, x: &Polynomial<F>| {
         let v = single_wire(v)?;
         let (fourth, u) = squares.get(&v)?;
         let u = single_wire(u)?;
@@ -75,14 +75,18 @@ pub(super) fn find(r1cs: &R1cs, system: &mut System) -> Vec<Power> {
     powers
 }
 
-fn single_wire(polynomial: &Polynomial) -> Option<Wire> {
+fn single_wire<F: Scalar>(polynomial: &Polynomial<F>) -> Option<Wire> {
     match *polynomial.terms() {
         [(Monomial::Wire(wire), _)] => Some(wire),
         _ => None,
     }
 }
 
-fn are_proportional(system: &mut System, a: &Polynomial, b: &Polynomial) -> bool {
+fn are_proportional<F: Scalar>(
+    system: &mut System<F>,
+    a: &Polynomial<F>,
+    b: &Polynomial<F>,
+) -> bool {
     let inverses = &mut system.inverses;
     a.len() == b.len()
         && !a.variable_terms().is_empty()
@@ -91,7 +95,7 @@ fn are_proportional(system: &mut System, a: &Polynomial, b: &Polynomial) -> bool
 }
 
 /// Eliminates the inner wires. `expand` has given each root a single wire.
-pub(super) fn join(system: &mut System, powers: &[Power]) {
+pub(super) fn join<F: Scalar>(system: &mut System<F>, powers: &[Power]) {
     for power in powers {
         let u = system.solve(power.square.id, power.square.wire);
         let v = system.solve(power.fourth.id, power.fourth.wire);

@@ -1,5 +1,6 @@
 //! Solves short constraints for a wire, and substitutes the solution wherever that saves rows or cells.
 
+use aureole_circom_check::Scalar;
 use aureole_circom_tables::Wire;
 
 use crate::cover::{self, ROW};
@@ -19,25 +20,25 @@ const USES_MAX: usize = 64;
 const LOSS_MAX: i64 = 2 * ROW;
 
 /// circom's `--O1` leaves constants that follow from other constants, such as the tables of a fixed-base multiplication.
-pub(super) fn constants(system: &mut System) {
+pub(super) fn constants<F: Scalar>(system: &mut System<F>) {
     eliminate_all(system, fixes_a_wire);
 }
 
-pub(super) fn aliases(system: &mut System) {
+pub(super) fn aliases<F: Scalar>(system: &mut System<F>) {
     eliminate_all(system, |polynomial| polynomial.len() <= ALIAS_TERMS);
 }
 
 /// For example, a three-way XOR and its term in a sum become one row.
-pub(super) fn short_constraints(system: &mut System) {
+pub(super) fn short_constraints<F: Scalar>(system: &mut System<F>) {
     eliminate_all(system, |polynomial| polynomial.len() <= SHORT_TERMS);
 }
 
-fn fixes_a_wire(polynomial: &Polynomial) -> bool {
+fn fixes_a_wire<F: Scalar>(polynomial: &Polynomial<F>) -> bool {
     matches!(polynomial.variable_terms(), [(Monomial::Wire(_), _)])
 }
 
 /// Tries each constraint that fits as a pivot, and again whenever it has changed.
-fn eliminate_all(system: &mut System, fits: fn(&Polynomial) -> bool) {
+fn eliminate_all<F: Scalar>(system: &mut System<F>, fits: fn(&Polynomial<F>) -> bool) {
     let mut pending = Vec::new();
     for next in system.ids() {
         pending.push(next);
@@ -58,7 +59,7 @@ fn eliminate_all(system: &mut System, fits: fn(&Polynomial) -> bool) {
 }
 
 /// Returns the changed constraints, or nothing if the elimination does not pay. A constant always pays.
-fn eliminate(system: &mut System, pivot: Id, wire: Wire) -> Option<Vec<Id>> {
+fn eliminate<F: Scalar>(system: &mut System<F>, pivot: Id, wire: Wire) -> Option<Vec<Id>> {
     let is_constant = fixes_a_wire(system.get(pivot));
     if !is_constant && system.users_at_most(wire) > USES_MAX {
         return None;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use aureole_bn254::Fr;
+use aureole_circom_check::Scalar;
 use aureole_circom_tables::Wire;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -29,24 +29,24 @@ struct Cluster {
 }
 
 /// A constraint during the elimination.
-struct Row {
+struct Row<F> {
     /// Its position in the cluster.
     age: usize,
     id: Id,
-    polynomial: Polynomial,
+    polynomial: Polynomial<F>,
 }
 
 #[derive(Default)]
-struct Elimination {
+struct Elimination<F> {
     /// By the rank of an inner wire: that wire, and a constraint in which no inner wire has a higher rank.
-    pivots: BTreeMap<usize, (Wire, Row)>,
+    pivots: BTreeMap<usize, (Wire, Row<F>)>,
     /// The constraints without inner wires.
-    results: Vec<Row>,
+    results: Vec<Row<F>>,
     /// The constraint that changed, the one whose multiple was added, and the multiple.
-    sums: Vec<(Id, Id, Fr)>,
+    sums: Vec<(Id, Id, F)>,
 }
 
-pub(super) fn cancel(system: &mut System) {
+pub(super) fn cancel<F: Scalar>(system: &mut System<F>) {
     let mut is_inner = Vec::from_iter((0..system.wires()).map(|wire| !system.is_kept(wire)));
     for id in system.ids() {
         for (monomial, _) in system.get(id).products() {
@@ -79,7 +79,7 @@ pub(super) fn cancel(system: &mut System) {
 }
 
 impl Cluster {
-    fn around(system: &mut System, start: Id, is_inner: &[bool]) -> Self {
+    fn around<F: Scalar>(system: &mut System<F>, start: Id, is_inner: &[bool]) -> Self {
         let mut constraints = vec![start];
         let mut known = FxHashSet::from_iter([start]);
         let mut rank_of_wire = FxHashMap::default();
@@ -104,14 +104,14 @@ impl Cluster {
     }
 
     /// The rank and number of a polynomial's inner wire with the highest rank.
-    fn newest_wire(&self, polynomial: &Polynomial) -> Option<(usize, Wire)> {
+    fn newest_wire<F: Scalar>(&self, polynomial: &Polynomial<F>) -> Option<(usize, Wire)> {
         let ranked = |wire| Some((*self.rank_of_wire.get(&wire)?, wire));
         polynomial.linear_wires().filter_map(ranked).max()
     }
 }
 
-impl Elimination {
-    fn of(system: &mut System, cluster: &Cluster) -> Option<Self> {
+impl<F: Scalar> Elimination<F> {
+    fn of(system: &mut System<F>, cluster: &Cluster) -> Option<Self> {
         let mut elimination = Self::default();
         for (age, &id) in cluster.constraints.iter().enumerate() {
             let polynomial = system.get(id).clone();
@@ -129,7 +129,7 @@ impl Elimination {
     }
 
     /// Cancels inner wires of a constraint until it is a pivot or a result. `None` if it grows too long.
-    fn insert(&mut self, system: &mut System, cluster: &Cluster, mut row: Row) -> Option<()> {
+    fn insert(&mut self, system: &mut System<F>, cluster: &Cluster, mut row: Row<F>) -> Option<()> {
         while let Some((rank, wire)) = cluster.newest_wire(&row.polynomial) {
             let Some((_, pivot)) = self.pivots.get_mut(&rank) else {
                 self.pivots.insert(rank, (wire, row));
@@ -159,7 +159,7 @@ impl Elimination {
             .sum()
     }
 
-    fn apply(self, system: &mut System) {
+    fn apply(self, system: &mut System<F>) {
         for (id, other, multiple) in self.sums {
             system.note_sum(id, other, &Polynomial::constant(multiple));
         }

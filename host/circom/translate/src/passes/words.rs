@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use aureole_bn254::Fr;
+use aureole_circom_check::Scalar;
 use aureole_circom_tables::{Element, Wire};
-use ff::PrimeField as _;
 use rustc_hash::FxHashMap;
 
 use crate::cover::USUAL_WIDTH;
@@ -20,7 +19,7 @@ struct Word {
     sums: Vec<Id>,
 }
 
-pub(super) fn join(system: &mut System) {
+pub(super) fn join<F: Scalar>(system: &mut System<F>) {
     for word in find(system) {
         // The definition takes a cell for each member and one for the word, and perhaps most of a further row.
         let saved_cells = (word.members.len() - 1) * word.sums.len();
@@ -30,7 +29,7 @@ pub(super) fn join(system: &mut System) {
     }
 }
 
-fn find(system: &mut System) -> Vec<Word> {
+fn find<F: Scalar>(system: &mut System<F>) -> Vec<Word> {
     let mut sums_of_wire = BTreeMap::<Wire, Vec<Id>>::new();
     for id in system.ids() {
         if (LONG_TERMS..=TERMS_MAX).contains(&system.get(id).len()) {
@@ -56,7 +55,7 @@ fn find(system: &mut System) -> Vec<Word> {
     words
 }
 
-fn replace(system: &mut System, word: &Word) {
+fn replace<F: Scalar>(system: &mut System<F>, word: &Word) {
     let term = |&wire: &Wire| {
         (
             Monomial::Wire(wire),
@@ -66,8 +65,12 @@ fn replace(system: &mut System, word: &Word) {
     let terms = Polynomial::from_iter(word.members.iter().map(term));
     // With its least coefficient as the unit, a word of bits is a small number, which is cheap to commit to.
     let coefficients = terms.terms().iter().map(|term| term.1);
+    let integer = |value: F| {
+        let [a, b, c, d] = value.element().to_limbs();
+        [d, c, b, a]
+    };
     let unit = coefficients
-        .min_by_key(|&value| value.min(-value))
+        .min_by_key(|&value| integer(value).min(integer(-value)))
         .unwrap_or_default();
     let definition = terms.scaled(system.inverses.of(unit));
     let to_cancel = system.inverses.of(definition.terms()[0].1);
@@ -81,6 +84,6 @@ fn replace(system: &mut System, word: &Word) {
     }
 }
 
-fn coefficient(system: &System, id: Id, wire: Wire) -> Fr {
+fn coefficient<F: Scalar>(system: &System<F>, id: Id, wire: Wire) -> F {
     system.get(id).coefficient(Monomial::Wire(wire))
 }

@@ -2,36 +2,35 @@
 
 use std::collections::BTreeMap;
 
-use aureole_bn254::Fr;
-use aureole_circom_check::R1cs;
-use aureole_ir::Field;
-use ff::{Field as _, FromUniformBytes as _, PrimeField as _};
+use aureole_circom_check::{R1cs, Scalar};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 /// A linear combination. Wire 0 is the constant one.
-pub(super) type Sum = Vec<(u32, Fr)>;
+pub(super) type Sum<F> = Vec<(u32, F)>;
 
 const INPUTS: u32 = 4;
 
 /// The first wires are the constant, the outputs and the private inputs.
 #[derive(Clone)]
-pub(super) struct Builder {
-    pub(super) values: Vec<Fr>,
-    pub(super) constraints: Vec<[Sum; 3]>,
+pub(super) struct BuilderOver<F> {
+    pub(super) values: Vec<F>,
+    pub(super) constraints: Vec<[Sum<F>; 3]>,
     outputs: u32,
     bits: Vec<u32>,
     random: ChaCha8Rng,
 }
 
-fn wire(wire: u32) -> Sum {
-    vec![(wire, Fr::ONE)]
+fn wire<F: Scalar>(wire: u32) -> Sum<F> {
+    vec![(wire, F::ONE)]
 }
 
-impl Builder {
+pub(super) type Builder = BuilderOver<aureole_bn254::Fr>;
+
+impl<F: Scalar> BuilderOver<F> {
     fn new(seed: u64, outputs: u32) -> Self {
         let mut builder = Self {
-            values: vec![Fr::ONE],
+            values: vec![F::ONE],
             constraints: Vec::new(),
             outputs,
             bits: Vec::new(),
@@ -100,22 +99,25 @@ impl Builder {
         self.random.random_range(0..limit)
     }
 
-    fn element(&mut self) -> Fr {
-        Fr::from_uniform_bytes(&std::array::from_fn(|_| self.random.random()))
+    fn element(&mut self) -> F {
+        let bytes: [u8; 64] = std::array::from_fn(|_| self.random.random());
+        bytes.iter().rfold(F::ZERO, |sum, &byte| {
+            sum * F::from(256) + F::from(byte.into())
+        })
     }
 
     /// Small coefficients make terms cancel.
-    fn coefficient(&mut self) -> Fr {
+    fn coefficient(&mut self) -> F {
         match self.below(6) {
-            0..3 => Fr::ONE,
-            3 => -Fr::ONE,
-            4 => Fr::from(2_u64),
+            0..3 => F::ONE,
+            3 => -F::ONE,
+            4 => F::from(2_u64),
             _ => self.element(),
         }
     }
 
     /// Up to so many terms, mostly of recent wires.
-    fn sum(&mut self, most: u32) -> Sum {
+    fn sum(&mut self, most: u32) -> Sum<F> {
         let wires = self.values.len() as u32;
         let terms = 1 + self.below(most);
         let term = |_| {
@@ -130,25 +132,25 @@ impl Builder {
         (0..terms).map(term).collect()
     }
 
-    fn value(&self, sum: &Sum) -> Fr {
+    fn value(&self, sum: &Sum<F>) -> F {
         sum.iter()
             .map(|&(wire, factor)| self.values[wire as usize] * factor)
             .sum()
     }
 
-    fn add_wire(&mut self, value: Fr) -> u32 {
+    fn add_wire(&mut self, value: F) -> u32 {
         self.values.push(value);
         self.values.len() as u32 - 1
     }
 
     /// A new wire with the value `a * b - rest`.
-    fn product(&mut self, a: Sum, b: Sum, rest: Sum) -> u32 {
+    fn product(&mut self, a: Sum<F>, b: Sum<F>, rest: Sum<F>) -> u32 {
         let result = self.add_wire(self.value(&a) * self.value(&b) - self.value(&rest));
         self.constraints.push([a, b, [rest, wire(result)].concat()]);
         result
     }
 
-    fn linear(&mut self, sum: Sum) -> u32 {
+    fn linear(&mut self, sum: Sum<F>) -> u32 {
         let negated = sum.into_iter().map(|(wire, factor)| (wire, -factor));
         self.product(Vec::new(), Vec::new(), negated.collect())
     }
@@ -166,7 +168,7 @@ impl Builder {
     }
 
     fn constant(&mut self) {
-        let value = self.coefficient() - Fr::ONE;
+        let value = self.coefficient() - F::ONE;
         self.linear(vec![(0, value)]);
     }
 
@@ -179,13 +181,13 @@ impl Builder {
         self.constraints.extend(self.constraints.last().cloned());
     }
 
-    fn require_bit(&mut self, sum: Sum) {
-        let less_one = [&sum[..], &[(0, -Fr::ONE)]].concat();
+    fn require_bit(&mut self, sum: Sum<F>) {
+        let less_one = [&sum[..], &[(0, -F::ONE)]].concat();
         self.constraints.push([sum, less_one, Vec::new()]);
     }
 
     fn bit(&mut self, is_set: bool) -> u32 {
-        let bit = self.add_wire(is_set.into());
+        let bit = self.add_wire(u64::from(is_set).into());
         self.require_bit(wire(bit));
         self.bits.push(bit);
         bit
@@ -199,7 +201,7 @@ impl Builder {
     /// `--O2` leaves such checks, where a bit was solved for.
     fn bit_of_sum(&mut self) {
         let sum = self.sum(4);
-        let bit = Fr::from(self.random.random::<bool>());
+        let bit = F::from(u64::from(self.random.random::<bool>()));
         let rest = self.add_wire(bit - self.value(&sum));
         self.require_bit([sum, wire(rest)].concat());
     }
@@ -211,14 +213,14 @@ impl Builder {
             self.bits[index as usize]
         });
         let xor = self.product(
-            vec![(a, -Fr::from(2_u64))],
+            vec![(a, -F::from(2_u64))],
             wire(b),
-            vec![(a, -Fr::ONE), (b, -Fr::ONE)],
+            vec![(a, -F::ONE), (b, -F::ONE)],
         );
         self.bits.push(xor);
     }
 
-    fn fifth_power(&mut self, root: &Sum) -> u32 {
+    fn fifth_power(&mut self, root: &Sum<F>) -> u32 {
         let square = self.product(root.clone(), root.clone(), Vec::new());
         let fourth = self.product(wire(square), wire(square), Vec::new());
         self.product(wire(fourth), root.clone(), Vec::new())
@@ -245,7 +247,7 @@ impl Builder {
     /// Three sums that each have the same word of 16 bits.
     fn additions_of_words(&mut self) {
         let word =
-            Vec::from_iter((0..16).map(|place| (self.random_bit(), Fr::from(1_u64 << place))));
+            Vec::from_iter((0..16).map(|place| (self.random_bit(), F::from(1_u64 << place))));
         for _ in 0..3 {
             let sum = [word.clone(), self.sum(2)].concat();
             let sum = self.linear(sum);
@@ -267,15 +269,10 @@ impl Builder {
             0,
             self.constraints.len() as u32,
         ];
-        let header = [
-            numbers(&[32]),
-            Field::Bn254Scalar.modulus().into(),
-            numbers(&counts),
-        ]
-        .concat();
+        let header = [numbers(&[32]), F::FIELD.modulus().into(), numbers(&counts)].concat();
         let mut body = Vec::new();
         for sum in self.constraints.iter().flatten() {
-            let mut terms = BTreeMap::<u32, Fr>::new();
+            let mut terms = BTreeMap::<u32, F>::new();
             for &(wire, factor) in sum {
                 *terms.entry(wire).or_default() += factor;
             }

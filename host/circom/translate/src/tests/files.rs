@@ -114,10 +114,8 @@ fn an_r1cs_with_another_prime_a_huge_header_or_a_further_section_is_refused_by_t
     };
     assert_eq!(changed(0, b"wtns"), Some(R1csError::OtherFormat));
     assert_eq!(
-        changed(PRIME, &Field::Bls12381Scalar.modulus()),
-        Some(R1csError::OtherPrime(
-            "`bls12381`, the default since circom 2.3"
-        ))
+        changed(PRIME, &Field::PallasBase.modulus()),
+        Some(R1csError::OtherPrime("`pallas`"))
     );
     for count in [8, 20, PRIME - 4, WIRES, CONSTRAINTS] {
         assert_eq!(changed(count, &[0xff; 4]), Some(R1csError::Cut), "{count}");
@@ -145,7 +143,7 @@ fn a_damaged_r1cs_is_refused_or_translated_without_a_lost_constraint() {
     let mut translated = 0;
     for r1cs in damaged(&Builder::random(5).bytes(), 1500).flat_map(R1cs::read) {
         assert_eq!(
-            Lowered::of(crate::passes::simplify(&r1cs), r1cs).check(),
+            Lowered::of(crate::passes::simplify::<aureole_bn254::Fr>(&r1cs), r1cs).check(),
             Ok(())
         );
         translated += 1;

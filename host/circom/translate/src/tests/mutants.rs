@@ -1,12 +1,12 @@
 //! The check refuses a translation that was damaged in one place: in its circuit, its R1CS, or by one of its passes.
 
 use aureole_bn254::Fr;
-use aureole_circom_check::{Cell, CheckError, Source, Step, Term, check};
+use aureole_circom_check::{Cell, CheckError, Scalar as _, Source, Step, Term, check};
 use aureole_ir::{Circuit, Expression, FieldElement};
 use ff::{Field as _, PrimeField as _};
 
 use super::{Builder, Lowered, checked};
-use crate::passes::{self, PASSES};
+use crate::passes;
 use crate::polynomial::Polynomial;
 use crate::system::System;
 
@@ -128,7 +128,7 @@ fn swapped_or_hidden_public_signals_are_refused() {
 #[test]
 fn a_certificate_that_bends_the_rules_is_refused() {
     let term = |wire| Term {
-        coefficient: Fr::ONE,
+        coefficient: Fr::ONE.element(),
         wires: [wire; 5],
     };
     let bent: [&dyn Fn(&mut Lowered); 4] = [
@@ -143,7 +143,7 @@ fn a_certificate_that_bends_the_rules_is_refused() {
             let last_row = (1 << lowered.circuit.k) - 1;
             lowered.certificate.sources.push(Source {
                 fact: 0,
-                factor: Fr::ONE,
+                factor: Fr::ONE.element(),
                 constraint: 0,
                 rows: last_row..last_row + 1,
             });
@@ -173,12 +173,12 @@ fn a_pass_that_drops_or_miscalculates_a_constraint_is_caught() {
     let r1cs = Builder::for_every_pass().r1cs();
     let after = |passes: usize| {
         let (mut system, powers) = passes::expand(&r1cs);
-        PASSES[..passes]
+        passes::passes::<Fr>()[..passes]
             .iter()
             .for_each(|pass| pass(&mut system, &powers));
         (system, powers)
     };
-    let faults: [fn(&Polynomial) -> Polynomial; 2] = [
+    let faults: [fn(&Polynomial<Fr>) -> _; 2] = [
         |_| Polynomial::default(),
         |right| {
             right.plus(
@@ -188,7 +188,7 @@ fn a_pass_that_drops_or_miscalculates_a_constraint_is_caught() {
         },
     ];
     // Stage 0 is the expansion.
-    for stage in 0..=PASSES.len() {
+    for stage in 0..=passes::passes::<Fr>().len() {
         let before = stage
             .checked_sub(1)
             .map_or(System::new(&r1cs), |earlier| after(earlier).0);

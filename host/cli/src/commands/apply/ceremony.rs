@@ -70,13 +70,6 @@ type Import = Box<dyn Fn(&Path, &Path) -> anyhow::Result<()>>;
 
 /// The import that accepts only the files of this ceremony.
 fn importer(name: &str, k: u32) -> anyhow::Result<Import> {
-    #[cfg(feature = "midnight")]
-    if name == aureole_ir::Midnight::CEREMONY {
-        return Ok(Box::new(move |folder, file| {
-            aureole_prover::midnight::ParamsDir::within(folder).import(file, Some(k))?;
-            Ok(())
-        }));
-    }
     let name: CeremonyName = name.parse()?;
     Ok(Box::new(move |folder, file| {
         ParamsDir::open(folder)?.import_of(Some(name), file, Some(k))?;

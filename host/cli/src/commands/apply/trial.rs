@@ -1,8 +1,8 @@
 //! A dry run's stand-in for a worker: it runs a plugin in this machine's sandbox, and makes no keys.
 
 use aureole_client::ceremony;
-use aureole_ir::Field;
-use aureole_ledger::{CeremonyParams, Digest};
+use aureole_ir::Backend;
+use aureole_ledger::Digest;
 use aureole_prover::K_MAX;
 use aureole_runtime::Description;
 use serde_json::Value;
@@ -43,16 +43,15 @@ impl Trial {
         self.schemas.check_params(params).map_err(failure)?;
         let made = self.host.recording(params.clone()).await.map_err(failure)?;
         let (field, k) = (made.circuit.circuit().field, made.circuit.shape().k);
-        if field != Field::Bn254Scalar {
+        let is_midnights = matches!(made.circuit.circuit().backend, Backend::Midnight(_));
+        let Some(default) = ceremony::default_over(field.name()).filter(|_| !is_midnights) else {
             return Ok(made.digest);
-        }
-        let name = ceremony::named(params).unwrap_or(CeremonyParams::DEFAULT);
+        };
+        let name = ceremony::named(params).unwrap_or(default);
         let imported = run.client.ceremonies().await?.ceremonies;
         let imported = imported.iter().map(|it| (it.name.as_str(), it.k));
         let declared = run.file.ceremony.iter().map(|it| (it.name.as_str(), it.k));
-        let mut all = imported
-            .chain(declared)
-            .chain([(CeremonyParams::DEFAULT, BUILT_IN_K)]);
+        let mut all = imported.chain(declared).chain([(default, BUILT_IN_K)]);
         // No failure, because a worker may have a file of its own, or an unsafe setup.
         if !all.any(|(other, size)| other == name && size >= k) {
             run.warn(format!(

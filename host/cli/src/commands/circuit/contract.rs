@@ -6,7 +6,7 @@ use std::fs;
 
 use anyhow::{Context as _, anyhow, bail};
 use aureole_client::rest;
-use aureole_ir::PublicInput;
+use aureole_ir::{Field, PublicInput};
 use serde_json::json;
 
 use super::{ready, together};
@@ -23,6 +23,7 @@ use crate::{print, progress, statement};
 /// A contract with the facts of its circuit.
 struct CircuitContract {
     contract: rest::Contract,
+    field: Field,
     inputs: Vec<PublicInput>,
     /// How many inputs one proof covers.
     statements: u32,
@@ -85,6 +86,7 @@ async fn project<'a>(
     };
     Ok(foundry::Project {
         contract: &made.contract,
+        field: made.field,
         inputs: &made.inputs,
         signals: &made.signals,
         statements: made.statements,
@@ -213,6 +215,12 @@ async fn of_node(context: &Context, options: &Contract) -> anyhow::Result<Circui
     let inputs = circuit.public_inputs.into_iter();
     Ok(CircuitContract {
         signals,
+        // A node that names no field has contracts over BN254 alone.
+        field: circuit
+            .field
+            .as_deref()
+            .and_then(Field::named)
+            .unwrap_or(Field::Bn254Scalar),
         contract: client.contract(&circuit.id).await?,
         inputs: inputs
             .map(|input| PublicInput::new(input.name, input.column, input.rows))
@@ -261,8 +269,9 @@ async fn local(context: &Context, options: &Contract) -> anyhow::Result<CircuitC
     };
     Ok(CircuitContract {
         contract,
+        field: recorded.recording.circuit.circuit().field,
         inputs: recorded.recording.circuit.circuit().public_inputs.clone(),
-        signals: statement::presentation_of(&recorded).signals,
+        signals: recorded.presentation().signals,
         statements: inputs.unwrap_or(1),
         origin: format!(
             "made on this machine from the {} {}. A node's key can differ: for that, name the plugin and add --on-node",

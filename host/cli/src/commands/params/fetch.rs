@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use aureole_client::download;
-use aureole_kzg::{CEREMONIES, Error, ParamsFault, StoredParams, published_files};
+use aureole_kzg::{CeremonyName, Curve, Error, ParamsFault, StoredParams, published_files};
 
 use crate::cache::imported_dir;
 use crate::commands::evm;
@@ -23,8 +23,9 @@ pub(super) async fn run(context: &Context, k: u32, mirror: &str) -> anyhow::Resu
     let published = published_files().find(|file| file.k >= k);
     let published = published.context("the ceremony has no file of that size")?;
     let (name, k, kept) = (published.name, published.k, evm::for_import()?);
+    let hermez = CeremonyName::default_over(Curve::Bn254);
     let mut stored = kept.list()?.into_iter();
-    if let Some(stored) = stored.find(|stored| stored.ceremony.is_default() && stored.k == k)
+    if let Some(stored) = stored.find(|stored| stored.ceremony == hermez && stored.k == k)
         && kept.get(k).is_ok()
     {
         return Ok(stored);
@@ -32,7 +33,7 @@ pub(super) async fn run(context: &Context, k: u32, mirror: &str) -> anyhow::Resu
     let (path, _lock) = download(context, mirror, &name, ROW_BYTES << k).await?;
 
     let spinner = progress::spinner(context.output, "checking the parameters");
-    let imported = kept.import_of(Some(CEREMONIES[0].name.parse()?), &path, Some(k));
+    let imported = kept.import_of(Some(hermez), &path, Some(k));
     spinner.finish_and_clear();
     // After a full disk the download is still good.
     if matches!(

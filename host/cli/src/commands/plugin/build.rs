@@ -50,7 +50,7 @@ struct Circom {
     /// Folder in which circom looks for included files; may be repeated
     #[arg(short = 'l', long = "library", value_name = "DIR")]
     libraries: Vec<PathBuf>,
-    /// The prime for which circom compiles a .circom file [default: the compiler's own]
+    /// The prime for which circom compiles a .circom file: bls12381 or bn128 [default: the compiler's own]
     #[arg(long, value_name = "NAME")]
     prime: Option<String>,
     /// The plugin's name [default: that of the file]

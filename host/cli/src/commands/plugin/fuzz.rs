@@ -230,9 +230,11 @@ async fn count(
     expected: u64,
 ) -> anyhow::Result<DegreesOfFreedom> {
     let circuit = recorded.recording.circuit.clone();
-    let counted =
-        tokio::task::spawn_blocking(move || aureole_audit::freedom(circuit.circuit(), &witness))
-            .await??;
+    let count = match circuit.circuit().field {
+        aureole_ir::Field::Bls12381Scalar => aureole_audit::freedom_over::<bls12_381::Scalar>,
+        _ => aureole_audit::freedom,
+    };
+    let counted = tokio::task::spawn_blocking(move || count(circuit.circuit(), &witness)).await??;
     let regions = &recorded.annotations().await?.regions;
     let cells = counted.free_cells.iter().map(|cell| {
         let name = format!(

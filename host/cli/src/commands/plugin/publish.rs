@@ -133,7 +133,7 @@ async fn search(
     let defaults = description.default_params.clone();
     let defaults = defaults.filter(|it| circuits.iter().all(|(params, _)| params != it));
     circuits.extend(defaults.map(|it| (it, Vec::new())));
-    let auditor = Auditor {
+    let mut auditor = Auditor {
         context,
         host,
         schemas: &Schemas::compile(description).map_err(failure)?,
@@ -152,9 +152,20 @@ async fn search(
         let recording = host.recording(params).await.map_err(failure)?;
         auditor.check_layouts(&recording, &examples).await?;
         if !examples.is_empty() {
-            let searched = auditor.search(&recording, &examples).await;
-            let mut report = searched
-                .context("the search for a forged proof failed: see `aureole plugin test`")?;
+            // On a slow machine, the time can end before the search for a forgery begins. That is no search.
+            let mut report = loop {
+                let searched = auditor.search(&recording, &examples).await;
+                let report = searched
+                    .context("the search for a forged proof failed: see `aureole plugin test`")?;
+                let cannot = report
+                    .findings
+                    .iter()
+                    .any(|it| it.rule == Finding::NOT_SEARCHED);
+                if report.finished || report.has_asked || cannot {
+                    break report;
+                }
+                auditor.time = auditor.time.map(|time| 4 * time);
+            };
             file.accepted.apply(&recording.params, &mut report);
             reports.push(report);
         }

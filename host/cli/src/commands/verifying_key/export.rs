@@ -76,7 +76,7 @@ async fn of_plugin(context: &Context, options: &Export) -> anyhow::Result<KeyFil
     spinner.finish_and_clear();
     let stored = stored?.context("the circuit has no key for a file")?;
     Ok(KeyFile {
-        presentation: crate::statement::presentation_of(&recorded),
+        presentation: recorded.presentation(),
         ..aureole_verify::key_file(&recording.circuit, &stored)?
     })
 }
@@ -171,14 +171,14 @@ fn checked(circuit: Circuit) -> anyhow::Result<CheckedCircuit> {
 fn check_field(circuit: &CheckedCircuit) -> anyhow::Result<()> {
     ensure!(
         aureole_kzg::supports(circuit).is_ok(),
-        "only a circuit over BN254 has a key file, and this one is for {}: send whole proof files, and verify them \
+        "only a circuit over BN254, or circom's over BLS12-381, has a key file, and this one is for {}: send whole proof files, and verify them \
          with --key DIGEST",
         circuit.circuit().backend.name()
     );
     Ok(())
 }
 
-/// The key that halo2-axiom makes of a circuit, as a proof file has it.
+/// The key that upstream halo2 makes of a circuit, as a proof file has it.
 fn made(circuit: &CheckedCircuit, params: Arc<Params>) -> anyhow::Result<Vec<u8>> {
     Ok(VerifyingKeys::new(Arc::new(circuit.clone()), params)?.export())
 }

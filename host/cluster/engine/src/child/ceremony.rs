@@ -1,8 +1,7 @@
 //! Moves a ceremony's name from a circuit's parameters into the recorded circuit, past the plugin.
 
-use aureole_api::ceremony::{MEMBER, for_plugin, is_name};
+use aureole_api::ceremony::{MEMBER, default_over, for_plugin, is_name};
 use aureole_ir::{Backend, Circuit};
-use aureole_ledger::CeremonyParams;
 use serde_json::Value;
 
 use crate::problem::{Problem, clean_problem_at};
@@ -17,16 +16,16 @@ pub(super) fn take(params: &mut Vec<u8>) -> Option<Value> {
 
 /// Writes the name into the circuit. The default ceremony is left out, so that naming it changes no key.
 pub(super) fn put(circuit: &mut Circuit, name: Option<Value>) -> Result<(), Problem> {
-    let detail = match (name, circuit.backend.base()) {
+    let is_free = !matches!(circuit.backend, Backend::Midnight(_));
+    let default = default_over(circuit.field.name()).filter(|_| is_free);
+    let detail = match (name, default) {
         (None, _) => return Ok(()),
-        (Some(Value::String(name)), Backend::Halo2Kzg { .. }) if is_name(&name) => {
-            circuit.ceremony = (name != CeremonyParams::DEFAULT).then_some(name);
+        (Some(Value::String(name)), Some(default)) if is_name(&name) => {
+            circuit.ceremony = (name != default).then_some(name);
             return Ok(());
         }
-        (_, Backend::Halo2Kzg { .. }) => {
-            "must be a name of `aureole params ceremonies`, or a fingerprint"
-        }
-        _ => "is only for circuits over BN254: leave it out",
+        (_, Some(_)) => "must be a name of `aureole params ceremonies`, or a fingerprint",
+        (_, None) => "is only for circuits over BN254, and for circom's: leave it out",
     };
     Err(clean_problem_at(
         "params.invalid",

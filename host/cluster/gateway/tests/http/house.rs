@@ -208,6 +208,7 @@ fn circuit() -> Circuit {
         estimate: None,
         contract: None,
         setup: None,
+        field: None,
         inputs: None,
         problem: None,
     }

@@ -358,12 +358,12 @@ fn a_foreign_or_damaged_state_is_refused() {
     foreign[0] ^= 1;
     assert!(matches!(decode(&foreign), StateError::Header { .. }));
     let mut newer = bytes.clone();
-    newer[9] = 23;
+    newer[9] = 24;
     assert_eq!(
         decode(&newer),
         StateError::Version {
-            found: 23,
-            known: 22
+            found: 24,
+            known: 23
         }
     );
     assert!(decode(&newer).is_newer());
@@ -372,7 +372,7 @@ fn a_foreign_or_damaged_state_is_refused() {
         decode(&newer),
         StateError::Version {
             found: 1,
-            known: 22
+            known: 23
         }
     );
     assert!(!decode(&newer).is_newer());

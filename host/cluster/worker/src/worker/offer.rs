@@ -42,23 +42,20 @@ impl Offer {
             return;
         }
         let params = serde_json::from_slice(params).unwrap_or_default();
-        // The leader offers only the files of the plugin's proof system.
-        let name = match self
-            .files
-            .iter()
-            .all(|file| file.ceremony == ceremony::MIDNIGHT)
-        {
-            true => ceremony::MIDNIGHT,
-            false => ceremony::named(&params).unwrap_or(CeremonyParams::DEFAULT),
-        };
-        let file = self
-            .files
-            .iter()
-            .filter(|file| file.ceremony == name && file.k >= k)
-            .min_by_key(|file| file.k);
-        if let Some(digest) = file.and_then(|file| Digest::from_slice(&file.digest)) {
-            let fetched = provers.fetch_ceremony(name, &digest).await;
-            *self.failure.lock() = fetched.err();
+        // The leader offers only the default ceremony of the plugin's proof system, once it knows that.
+        let defaults = vec![CeremonyParams::DEFAULT, ceremony::MIDNIGHT];
+        for name in ceremony::named(&params).map_or(defaults, |name| vec![name]) {
+            let files = self
+                .files
+                .iter()
+                .filter(|file| file.ceremony == name && file.k >= k);
+            if let Some(digest) = files
+                .min_by_key(|file| file.k)
+                .and_then(|file| Digest::from_slice(&file.digest))
+            {
+                let fetched = provers.fetch_ceremony(name, &digest).await;
+                *self.failure.lock() = fetched.err();
+            }
         }
     }
 

@@ -174,7 +174,7 @@ impl Arithmetic {
         }
     }
 
-    /// What it computes a field with. Doubles leave BLS12-381 to short limbs in the same registers.
+    /// What it computes a field with. Doubles leave BLS12-381's scalars to short limbs in the same registers.
     #[allow(
         clippy::extra_unused_type_parameters,
         reason = "only x86-64 has doubles"

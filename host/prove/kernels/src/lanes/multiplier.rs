@@ -72,7 +72,10 @@ impl<F: Field> Lanes<F> {
             Digits::Doubles => {
                 use super::long::fma::{BITS, centred};
                 let all = multiples::<F, 5, BITS, 0>(constant);
-                multiplier.set_first(all.map(|it| centred(it, F::PRIME).map(f64::to_bits)));
+                multiplier.set_first::<[[u64; 5]; 5]>(all.map(|[a, b, c, d]| {
+                    let limbs = centred::<F>([a, b, c, d, 0, 0]);
+                    from_fn(|i| limbs[i].to_bits())
+                }));
             }
             #[cfg(all(any(test, avx512), target_arch = "x86_64"))]
             Digits::Ifma => {

@@ -73,6 +73,8 @@ fn opcode(name: &str) -> Option<u8> {
         "calldatasize" => 0x36,
         "calldatacopy" => 0x37,
         "datacopy" => 0x39,
+        "returndatasize" => 0x3d,
+        "pop" => POP,
         "mload" => 0x51,
         "mstore" => 0x52,
         "mstore8" => 0x53,

@@ -15,13 +15,15 @@ pub(super) const ACCUMULATOR_ZEROS_GAS: u64 = 12 * 21 * (CALLDATA_GAS - 4);
 const CHECK_GAS: u64 = 77;
 /// Gas inside the function that checks a point.
 const POINT_GAS: u64 = 240;
-/// Gas of the chain's own functions: an inverse, a sum of points, a multiple of one, two pairings.
+/// Gas of the chain's own functions: an inverse, a sum of points, a multiple of one, two pairings, and the same over
+/// BLS12-381.
 /// The inverse has the price of EIP-7883, which holds since the fork Osaka.
-const PRECOMPILED: [(&str, u64); 4] = [
+const PRECOMPILED: [(&str, u64); 5] = [
     ("staticcall(gas(), 0x5,", 4_048),
     ("staticcall(gas(), 0x6,", 150),
     ("staticcall(gas(), 0x7,", 6_000),
     ("staticcall(gas(), 0x8,", 113_000),
+    ("staticcall(gas(), 0xf,", 102_900),
 ];
 
 /// The least that a transaction costs since the fork Prague (EIP-7623), if none of these bytes is a zero.

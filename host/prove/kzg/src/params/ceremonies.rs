@@ -1,20 +1,23 @@
-//! The ceremonies that are accepted without a user's word: five states of Perpetual Powers of Tau.
+//! The ceremonies that are accepted without a user's word: five states of Perpetual Powers of Tau over BN254, and
+//! Midnight's over BLS12-381.
 //!
 //! Each contribution changes the secret, so each state gives other keys. All files of a state have the
 //! same point of the secret in the second group. Its SHA-256 is the state's fingerprint.
 
-use std::{fmt, str::FromStr};
+use std::{fmt, str::FromStr, sync::LazyLock};
 
 use sha2::{Digest as _, Sha256};
 
-use super::published;
-use crate::Error;
+use super::{ParamsDigest, forgeable, pairing::on_curve, published};
+use crate::{Curve, Error};
 
 /// A ceremony that is accepted by its fingerprint.
 #[derive(Debug, PartialEq, Eq)]
 pub struct KnownCeremony {
     /// What circuits call it.
     pub name: &'static str,
+    /// The curve of its points.
+    pub curve: Curve,
     /// What it is.
     pub title: &'static str,
     /// The name of its files, with `K` in the place of k.
@@ -27,10 +30,11 @@ pub struct KnownCeremony {
     pub known_by: &'static str,
 }
 
-/// The known ceremonies. The first is the default.
-pub static CEREMONIES: [KnownCeremony; 5] = [
+/// The known ceremonies. The first of each curve is its default.
+pub static CEREMONIES: &[KnownCeremony] = &[
     KnownCeremony {
         name: "hermez",
+        curve: Curve::Bn254,
         title: published::NAME,
         files: "powersOfTau28_hez_final_K.ptau",
         fingerprint: "f9f0416d47fc9128e4fcac130f1ea9a0cd0c015dfe9c53a6b81476099b080979",
@@ -39,6 +43,7 @@ pub static CEREMONIES: [KnownCeremony; 5] = [
     },
     KnownCeremony {
         name: "pse-halo2",
+        curve: Curve::Bn254,
         title: "Perpetual Powers of Tau (PSE's files for halo2, which EZKL uses)",
         files: "perpetual-powers-of-tau-raw-K",
         fingerprint: "674be8f6c3ffd4f1acaf773a62b36ad81810523532f5e54fda766ddbdf469a6d",
@@ -47,6 +52,7 @@ pub static CEREMONIES: [KnownCeremony; 5] = [
     },
     KnownCeremony {
         name: "pse-80",
+        curve: Curve::Bn254,
         title: "Perpetual Powers of Tau (80 contributions, PSE)",
         files: "ppot_0080_K.ptau",
         fingerprint: "30835852301900ac5360320cc74ca72434e57e486ce7fd3012113bfe7dc6a49f",
@@ -55,6 +61,7 @@ pub static CEREMONIES: [KnownCeremony; 5] = [
     },
     KnownCeremony {
         name: "axiom-78",
+        curve: Curve::Bn254,
         title: "Perpetual Powers of Tau (challenge 78, Axiom)",
         files: "challenge_0078/kzg_bn254_K.srs",
         fingerprint: "d02002724099cd254dfc0b233815db6914edb23a017bf9f074163ef6f46870f2",
@@ -63,11 +70,22 @@ pub static CEREMONIES: [KnownCeremony; 5] = [
     },
     KnownCeremony {
         name: "axiom-85",
+        curve: Curve::Bn254,
         title: "Perpetual Powers of Tau (challenge 85, Axiom)",
         files: "challenge_0085/kzg_bn254_K.srs",
         fingerprint: "c1d4347b4ac6f45ff3f8739e865cad3446b4b3766acb0e79161de3a5c20c1e2f",
         provenance_only: true,
         known_by: "provenance only: a file in Axiom's repository halo2-browser",
+    },
+    #[cfg(feature = "bls12-381")]
+    KnownCeremony {
+        name: aureole_ir::Midnight::CEREMONY,
+        curve: Curve::Bls12381,
+        title: "Midnight's trusted setup over BLS12-381",
+        files: "bls_midnight_2pK",
+        fingerprint: "5abf60774c6386ee3686151c4d0ec74ab01e7580e4a3e0d5eb92983be1903a4e",
+        provenance_only: false,
+        known_by: "the hashes that Midnight publishes",
     },
 ];
 
@@ -98,15 +116,26 @@ impl CeremonyName {
     /// The ceremony that a circuit's keys are made with.
     ///
     /// # Errors
-    /// [`Error::NoCeremony`].
+    /// [`Error::Backend`], [`Error::NoCeremony`], or [`Error::OtherCurve`] for a known ceremony of that curve.
     pub fn of(circuit: &aureole_ir::Circuit) -> Result<Self, Error> {
-        Self::or_default(circuit.ceremony.as_deref())
+        Self::or_default(Curve::of(circuit)?, circuit.ceremony.as_deref())
     }
 
     /// Whether it stands for the parameters of `--unsafe-setup`, whose secret is public.
     #[must_use]
     pub fn is_forgeable(self) -> bool {
-        self == super::forgeable::fingerprint()
+        static ALL: LazyLock<Vec<CeremonyName>> = LazyLock::new(|| {
+            Curve::ALL
+                .iter()
+                .copied()
+                .map(CeremonyName::forgeable)
+                .collect()
+        });
+        ALL.contains(&self)
+    }
+
+    pub(super) fn forgeable(curve: Curve) -> Self {
+        on_curve!(curve, forgeable::fingerprint())
     }
 
     /// The ceremony with this secret's point in the second group.
@@ -114,21 +143,63 @@ impl CeremonyName {
         Self(Sha256::digest(point).into())
     }
 
-    /// Whether circuits that name no ceremony use it.
+    /// Whether the circuits over its curve use it that name no ceremony.
     #[must_use]
     pub fn is_default(self) -> bool {
-        self.known() == CEREMONIES.first()
+        self.known()
+            .is_some_and(|known| known.name == known.curve.facts().ceremony)
     }
 
-    /// The ceremony of a circuit with this name, or with none.
-    pub(super) fn or_default(name: Option<&str>) -> Result<Self, Error> {
-        name.unwrap_or(CEREMONIES[0].name).parse()
+    /// The ceremony of the circuits over a curve that name none.
+    #[must_use]
+    pub fn default_over(curve: Curve) -> Self {
+        let Ok(ceremony) = curve.facts().ceremony.parse() else {
+            unreachable!("each default is a known ceremony");
+        };
+        ceremony
+    }
+
+    /// Its files have published hashes, and are kept in the folder of all ceremonies itself.
+    pub(super) fn is_hermez(self) -> bool {
+        self == Self::default_over(Curve::Bn254)
+    }
+
+    /// The ceremony of a circuit over this curve with this name, or with none.
+    pub(super) fn or_default(curve: Curve, name: Option<&str>) -> Result<Self, Error> {
+        let ceremony: Self = name.unwrap_or(curve.facts().ceremony).parse()?;
+        ceremony.serves(ceremony.known().map_or(curve, |known| known.curve), curve)?;
+        Ok(ceremony)
+    }
+
+    /// Refuses it if its parameters are over another curve than the needed one.
+    pub(super) fn serves(self, found: Curve, needed: Curve) -> Result<(), Error> {
+        match found == needed {
+            true => Ok(()),
+            false => Err(Error::OtherCurve {
+                ceremony: self.to_string(),
+                found,
+                needed,
+            }),
+        }
+    }
+
+    /// The digest of its parameters for 2^k rows, if it has published that.
+    #[cfg_attr(
+        not(feature = "bls12-381"),
+        expect(unused_variables, reason = "only Midnight has")
+    )]
+    pub(super) fn published_digest(self, k: u32) -> Option<ParamsDigest> {
+        #[cfg(feature = "bls12-381")]
+        if self == Self::default_over(Curve::Bls12381) {
+            return super::MidnightFile::of(k).map(|file| ParamsDigest(file.digest()));
+        }
+        None
     }
 
     /// Names its smallest file with at least 2^k rows.
     pub(super) fn file(self, k: u32) -> String {
         match self.known() {
-            Some(_) if self.is_default() => published::file(k),
+            Some(_) if self.is_hermez() => published::file(k),
             Some(known) if known.files.ends_with(".ptau") => {
                 known.files.replace('K', &format!("{k:02}"))
             }

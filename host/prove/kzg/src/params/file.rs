@@ -6,28 +6,41 @@ use std::{
     path::Path,
 };
 
-use halo2_axiom::{
-    halo2curves::bn256::{Bn256, G1Affine},
-    poly::kzg::commitment::ParamsKZG,
-};
-use sha2::{Digest as _, Sha256};
-
 use super::{
-    CeremonyName, Powers, at, from_parts, halo2,
-    points::{G1_BYTES, G2_BYTES, check_evaluations, check_powers, read_g1, read_g2},
+    CeremonyName, Origin, Params, at, halo2,
+    pairing::{Pairing, Points, Powers, assemble, on_curve},
+    points::{check_evaluations, check_group, check_powers, read_g1, read_g2_bytes},
     ptau, published,
 };
-use crate::{K_MAX, ParamsFault};
+use crate::{Curve, K_MAX, ParamsFault};
 
 /// A file whose sizes are checked.
 pub(super) struct ParamsFile<R> {
     reader: R,
     places: PointOffsets,
+    /// The generator and the secret's point of the second group.
+    g2: [Vec<u8>; 2],
     pub(super) ceremony: CeremonyName,
 }
 
+/// What is checked of a file's points. Each is always held to its curve.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Check {
+    /// The caller compares the digest.
+    Nothing,
+    /// That they belong to the secret.
+    Powers,
+    /// Also that each is in its group, which takes longer than the rest. A kept file passed this at its import.
+    All,
+}
+
+trait Source: Read + Seek {}
+
+impl<R: Read + Seek> Source for R {}
+
 /// Where the points of a file begin.
 pub(super) struct PointOffsets {
+    pub(super) curve: Curve,
     /// The file has 2^k powers.
     pub(super) k: u32,
     pub(super) g1: u64,
@@ -62,25 +75,28 @@ impl<R: Read + Seek> ParamsFile<R> {
             .map_err(|_| ParamsFault::Unknown)?;
         let places = match &start {
             b"ptau" => ptau::places(&mut reader, length)?,
-            _ => halo2::places(u32::from_le_bytes(start), length)?,
+            _ => halo2::places(&mut reader, u32::from_le_bytes(start), length)?,
         };
-        let mut secret = [0; G2_BYTES as usize];
         reader
-            .seek(SeekFrom::Start(places.g2 + G2_BYTES))
+            .seek(SeekFrom::Start(places.g2))
             .map_err(at("read"))?;
-        reader.read_exact(&mut secret).map_err(at("read"))?;
-        let ceremony = CeremonyName(Sha256::digest(secret).into());
+        let g2 = on_curve!(places.curve, read_g2_bytes(&mut reader, places.form))?;
         Ok(Self {
             reader,
             places,
-            ceremony,
+            ceremony: CeremonyName::of_secret(&g2[1]),
+            g2,
         })
+    }
+
+    pub(super) const fn curve(&self) -> Curve {
+        self.places.curve
     }
 
     /// Refuses a file that is not of the trusted ceremony, or without one, of a known ceremony. Where
     /// the file's hash is published, it must match too.
     pub(super) fn admit(&mut self, trusted: Option<CeremonyName>) -> Result<(), ParamsFault> {
-        let file = published::file(self.places.k);
+        let file = CeremonyName::default_over(self.curve()).file(self.places.k);
         match trusted {
             Some(trusted) => self.belongs_to(trusted)?,
             None if self.ceremony.known().is_none() => {
@@ -89,7 +105,7 @@ impl<R: Read + Seek> ParamsFile<R> {
             }
             None => {}
         }
-        if self.ceremony.is_default() && self.places.form != Form::Halo2 {
+        if self.ceremony.is_hermez() && self.places.form != Form::Halo2 {
             let found = ptau::hash(&mut self.reader)?;
             if published::hash(self.places.k) != Some(found.as_str()) {
                 return Err(ParamsFault::Unpublished { found, file });
@@ -99,9 +115,14 @@ impl<R: Read + Seek> ParamsFile<R> {
     }
 
     pub(super) fn belongs_to(&self, expected: CeremonyName) -> Result<(), ParamsFault> {
-        match self.ceremony == expected {
-            true => Ok(()),
-            false => Err(ParamsFault::OtherCeremony {
+        match expected.known() {
+            _ if self.ceremony == expected => Ok(()),
+            Some(known) if known.curve != self.curve() => Err(ParamsFault::OtherCurve {
+                found: self.curve(),
+                needed: known.curve,
+                file: expected.file(self.places.k),
+            }),
+            _ => Err(ParamsFault::OtherCeremony {
                 found: self.ceremony.to_string(),
                 expected: expected.to_string(),
             }),
@@ -131,45 +152,65 @@ impl<R: Read + Seek> ParamsFile<R> {
         )
     }
 
-    /// Reads parameters for 2^k rows, and checks that all points belong to the secret.
-    pub(super) fn read(&mut self, k: u32) -> Result<ParamsKZG<Bn256>, ParamsFault> {
-        let powers = self.powers(k)?;
+    /// Reads parameters for 2^k rows. Where their digest is published, that is the only check that they need.
+    pub(super) fn params<O: Origin>(
+        &mut self,
+        k: u32,
+        check: Check,
+        origin: O,
+    ) -> Result<Params<O>, ParamsFault> {
+        let published = self.ceremony.published_digest(k);
+        let check = published.map_or(check, |_| Check::Nothing);
+        let points = on_curve!(
+            self.curve(),
+            read(&mut self.reader, &self.places, &self.g2, k, check)
+        );
+        match (points.map(|points| Params::new(points, origin)), published) {
+            (Ok(params), Some(digest)) if params.digest() != digest => Err(ParamsFault::Altered),
+            (Err(ParamsFault::Point { .. }), Some(_)) => Err(ParamsFault::Altered),
+            (params, _) => params,
+        }
+    }
+}
+
+fn read<E: Pairing>(
+    file: &mut dyn Source,
+    places: &PointOffsets,
+    g2: &[Vec<u8>; 2],
+    k: u32,
+    check: Check,
+) -> Result<Points, ParamsFault> {
+    let (rows, each) = (1_usize << k, E::CURVE.facts().point_bytes as u64);
+    let mut points_at = |offset: u64| {
+        file.seek(SeekFrom::Start(offset)).map_err(at("read"))?;
+        let points = read_g1::<E>(file, places.form, rows)?;
+        if check == Check::All {
+            check_group::<E>(&points)?;
+        }
+        Ok::<_, ParamsFault>(points)
+    };
+    let second = |index: usize| E::read_g2(&g2[index]).ok_or(ParamsFault::Point { index });
+    let powers = Powers::<E> {
+        g1: points_at(places.g1)?,
+        g2: [second(0)?, second(1)?],
+    };
+    if check != Check::Nothing {
         check_powers(&powers)?;
-        let evaluations = self.evaluations(k)?;
-        if let Some(evaluations) = &evaluations {
-            check_evaluations(k, &powers.g1, evaluations)?;
+    }
+    let evaluations = match places.form {
+        Form::Halo2 if k == places.k => Some(points_at(places.g1 + (each << k))?),
+        Form::Ptau {
+            evaluations: Some(section),
+        } => {
+            // The section has those of 1, 2, 4 and more rows in turn, in snarkjs' order.
+            let points = points_at(section + (each << k) - each)?;
+            let of_row = |row: usize| points[row.wrapping_mul(E::ROOT_EXPONENT) % rows];
+            Some(Vec::from_iter((0..rows).map(of_row)))
         }
-        Ok(from_parts(powers, evaluations))
+        _ => None,
+    };
+    if let Some(evaluations) = evaluations.as_ref().filter(|_| check != Check::Nothing) {
+        check_evaluations::<E>(k, &powers.g1, evaluations)?;
     }
-
-    /// Reads parameters whose digest the caller checks. Here each point is only held to its curve.
-    pub(super) fn read_unchecked(&mut self, k: u32) -> Result<ParamsKZG<Bn256>, ParamsFault> {
-        Ok(from_parts(self.powers(k)?, self.evaluations(k)?))
-    }
-
-    fn powers(&mut self, k: u32) -> Result<Powers, ParamsFault> {
-        Ok(Powers {
-            g1: read_g1(self.seek(self.places.g1)?, 1 << k)?,
-            g2: read_g2(self.seek(self.places.g2)?)?,
-        })
-    }
-
-    fn evaluations(&mut self, k: u32) -> Result<Option<Vec<G1Affine>>, ParamsFault> {
-        match self.places.form {
-            Form::Halo2 if k == self.places.k => {
-                read_g1(self.seek(self.places.g1 + (G1_BYTES << k))?, 1 << k).map(Some)
-            }
-            Form::Ptau {
-                evaluations: Some(section),
-            } => ptau::evaluations(&mut self.reader, section, k).map(Some),
-            _ => Ok(None),
-        }
-    }
-
-    fn seek(&mut self, offset: u64) -> Result<&mut R, ParamsFault> {
-        self.reader
-            .seek(SeekFrom::Start(offset))
-            .map_err(at("read"))?;
-        Ok(&mut self.reader)
-    }
+    Ok(assemble(powers, evaluations))
 }

@@ -7,9 +7,9 @@ use std::{
     thread,
 };
 
-use halo2_axiom::poly::commitment::Params as _;
-
-use super::{CeremonyName, Origin, Params, ParamsDigest, ParamsFile, StoredParams, at, in_file};
+use super::{
+    CeremonyName, Check, Origin, Params, ParamsDigest, ParamsFile, StoredParams, at, halo2, in_file,
+};
 use crate::{Error, ParamsFault, limits::K_SMALL};
 
 /// How the files' names end.
@@ -41,9 +41,9 @@ impl Folder {
             let mut file = ParamsFile::open(&stored.path)?;
             file.belongs_to(self.ceremony)?;
             if k < stored.k || (k <= K_SMALL && !O::FORGEABLE) {
-                return Ok(Params::new(file.read(k)?, origin));
+                return file.params(k, Check::Powers, origin);
             }
-            let params = Params::new(file.read_unchecked(k)?, origin);
+            let params = file.params(k, Check::Nothing, origin)?;
             (params.digest() == stored.digest)
                 .then_some(params)
                 .ok_or(ParamsFault::Damaged)
@@ -96,10 +96,11 @@ impl Folder {
                 continue;
             };
             let mut k = [0; 4];
-            File::open(&path)
-                .and_then(|mut file| file.read_exact(&mut k))
+            let curve = File::open(&path)
+                .and_then(|mut file| file.read_exact(&mut k).map(|()| halo2::curve(&mut file)))
                 .map_err(|error| failed("read", &path, error))?;
             files.push(StoredParams {
+                curve,
                 k: u32::from_le_bytes(k),
                 digest,
                 path,
@@ -116,11 +117,12 @@ impl Folder {
         fs::create_dir_all(&self.path).map_err(|error| failed("create", &self.path, error))?;
         let written = aureole_files::write(&path, |file| {
             let mut file = BufWriter::new(file);
-            params.halo2().write(&mut file)?;
+            params.points.write(&mut file)?;
             file.flush()
         });
         written.map_err(|error| failed("write", &path, error))?;
         Ok(StoredParams {
+            curve: params.curve(),
             k: params.k(),
             digest: params.digest(),
             path,

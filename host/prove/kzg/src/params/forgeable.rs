@@ -1,87 +1,55 @@
 //! The parameters of a secret that everybody knows: those that `ParamsKZG::setup` makes of fixed random bytes.
-//!
-//! Every point is a multiple of the generator, so a table replaces the doublings.
 
-use aureole_kernels::{Field, ScalarField as _, powers};
-use halo2_axiom::{
-    halo2curves::{
-        bn256::{Bn256, Fr, G1, G1Affine, G2Affine},
-        ff::{self, BatchInvert as _},
-        group::{Curve as _, Group as _},
-        serde::SerdeObject as _,
-    },
-    poly::kzg::commitment::ParamsKZG,
+use halo2_axiom::halo2curves::{
+    ff::Field as _,
+    group::{Curve as _, prime::PrimeCurveAffine as _},
 };
-use rayon::prelude::*;
-use sha2::{Digest as _, Sha256};
+use rand_core::RngCore;
 
-use super::{CeremonyName, FixedRng, Powers, from_parts};
+use super::{
+    CeremonyName,
+    pairing::{Pairing, Points, Powers},
+};
 
-/// Points that share the inversion which makes them affine.
-const JOB: usize = 1024;
+/// Returns the same bytes each time.
+struct FixedRng;
 
-const SCALAR_BITS: usize = 254;
-
-/// Seventeen such windows cover a scalar, with a table of 34 MiB.
-const WINDOW_BITS_MAX: u32 = 15;
+fn second_group<E: Pairing>() -> [E::G2Affine; 2] {
+    let generator = E::G2Affine::generator();
+    [generator, (generator * E::Fr::random(FixedRng)).to_affine()]
+}
 
 /// The secret's fingerprint.
-pub(super) fn fingerprint() -> CeremonyName {
-    let point: G2Affine = (G2Affine::generator() * <Fr as ff::Field>::random(FixedRng)).into();
-    CeremonyName(Sha256::digest(point.to_raw_bytes()).into())
+pub(super) fn fingerprint<E: Pairing>() -> CeremonyName {
+    CeremonyName::of_secret(&E::write_g2(&second_group::<E>()[1]))
 }
 
-pub(super) fn params(k: u32) -> ParamsKZG<Bn256> {
-    let (rows, secret) = (1 << k, <Fr as ff::Field>::random(FixedRng));
-    // Lagrange's polynomial of a root w is w (X^n - 1) / (n (X - w)).
-    let roots = || powers(Fr::root_of_unity(k)).take(rows);
-    let mut lagrange: Vec<Fr> = roots()
-        .map(|root| (secret - root) * Fr::from(rows as u64))
-        .collect();
-    lagrange.iter_mut().batch_invert();
-    let vanishing = secret.power(rows) - Fr::ONE;
-    lagrange
-        .iter_mut()
-        .zip(roots())
-        .for_each(|(value, root)| *value *= root * vanishing);
+pub(super) fn points<E: Pairing>(k: u32) -> Points {
+    let Some(both) = E::generators(k, E::Fr::random(FixedRng)) else {
+        unreachable!("the fixed secret is no root of unity");
+    };
+    let [g1, evaluations] = both.map(|points| points.into_iter().map(E::of_kernels).collect());
+    let g2 = second_group::<E>();
+    E::assemble(Powers { g1, g2 }, Some(evaluations))
+}
 
-    // Each window of a scalar picks one point of its row. More points repay a larger table.
-    let bits = k.saturating_sub(2).clamp(1, WINDOW_BITS_MAX) as usize;
-    let (mut table, mut unit) = (Vec::new(), G1::generator());
-    for _ in 0..SCALAR_BITS.div_ceil(bits) {
-        let row: Vec<G1> = std::iter::successors(Some(G1::identity()), |point| Some(point + unit))
-            .take((1 << bits) + 1)
-            .collect();
-        unit = row[1 << bits];
-        table.push(affine(&row));
+impl RngCore for FixedRng {
+    fn next_u32(&mut self) -> u32 {
+        7
     }
-    let multiple = |scalar: &Fr| {
-        let bytes = scalar.to_bytes();
-        let windows = table.iter().zip((0_usize..).step_by(bits));
-        windows.fold(G1::identity(), |sum, (row, first)| {
-            let around = bytes[first / 8..].iter().take(3);
-            let word = around.rfold(0_usize, |word, byte| word << 8 | usize::from(*byte));
-            sum + row[(word >> (first % 8)) & ((1_usize << bits) - 1)]
-        })
-    };
-    let multiples = |scalars: &[Fr]| -> Vec<G1Affine> {
-        scalars
-            .par_chunks(JOB)
-            .flat_map_iter(|scalars| affine(&scalars.iter().map(multiple).collect::<Vec<_>>()))
-            .collect()
-    };
-    let g1 = multiples(&powers(secret).take(rows).collect::<Vec<_>>());
-    let g2 = [
-        G2Affine::generator(),
-        (G2Affine::generator() * secret).into(),
-    ];
-    from_parts(Powers { g1, g2 }, Some(multiples(&lagrange)))
-}
 
-fn affine(points: &[G1]) -> Vec<G1Affine> {
-    let mut affine = vec![G1Affine::default(); points.len()];
-    G1::batch_normalize(points, &mut affine);
-    affine
+    fn next_u64(&mut self) -> u64 {
+        7
+    }
+
+    fn fill_bytes(&mut self, bytes: &mut [u8]) {
+        bytes.fill(7);
+    }
+
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), rand_core::Error> {
+        self.fill_bytes(bytes);
+        Ok(())
+    }
 }
 
 impl super::Params<super::Forgeable> {
@@ -90,12 +58,14 @@ impl super::Params<super::Forgeable> {
     /// # Errors
     /// Those of the writer.
     pub fn write_forgeable(&self, to: &mut impl std::io::Write) -> std::io::Result<()> {
-        halo2_axiom::poly::commitment::Params::write(self.halo2(), to)
+        self.points.write(to)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use halo2_axiom::{halo2curves::bn256::Bn256, poly::kzg::commitment::ParamsKZG};
+
     use super::*;
     use crate::{Forgeable, Params};
 
@@ -104,8 +74,11 @@ mod tests {
         for k in [1, 2, 7] {
             let digest = |params| Params::new(params, Forgeable).digest();
             assert_eq!(
-                digest(params(k)),
-                digest(ParamsKZG::setup(k, FixedRng)),
+                digest(points::<Bn256>(k)),
+                digest(Points::Bn254(
+                    ParamsKZG::setup(k, FixedRng),
+                    std::sync::OnceLock::new()
+                )),
                 "k = {k}"
             );
         }

@@ -2,19 +2,19 @@
 //!
 //! Section 1 names the field and the power, section 2 has the powers of the secret in the first group,
 //! section 3 in the second. Section 12 of a prepared file has the points for evaluations on 1, 2, 4 and more
-//! rows. The rest serves other proof systems. Coordinates are in halo2curves' in-memory form.
+//! rows. The rest serves other proof systems. Coordinates are little-endian, in Montgomery form.
 
 use std::io::{Read, Seek, SeekFrom};
 
-use halo2_axiom::halo2curves::bn256::G1Affine;
+use aureole_kernels::Coordinate as _;
 
 use super::{
     at,
     file::{Form, PointOffsets},
-    points::{G1_BYTES, G2_BYTES, read_g1},
+    pairing::{Pairing, on_curve},
 };
 use crate::{
-    ParamsFault,
+    Curve, ParamsFault,
     limits::{HASH_BUFFER_BYTES, SECTIONS_MAX},
 };
 
@@ -22,31 +22,8 @@ use crate::{
 const HEADER_BYTES: u64 = 12;
 /// Number and length of a section.
 const SECTION_HEADER_BYTES: u64 = 12;
-/// BN254's base field, little-endian.
-const MODULUS: [u8; 32] = [
-    0x47, 0xfd, 0x7c, 0xd8, 0x16, 0x8c, 0x20, 0x3c, 0x8d, 0xca, 0x71, 0x68, 0x91, 0x6a, 0x81, 0x97,
-    0x5d, 0x58, 0x81, 0x81, 0xb6, 0x45, 0x50, 0xb8, 0x29, 0xa0, 0x31, 0xe1, 0x72, 0x4e, 0x64, 0x30,
-];
 /// Powers that snarkjs makes files for, at most.
 const POWER_MAX: u32 = 28;
-
-/// halo2's root of unity is snarkjs' to this power: they start from the generators 7 and 5.
-const ROOT_EXPONENT: usize = 52_831_969;
-
-/// Reads the points for evaluations on 2^k rows, in halo2's order.
-pub(super) fn evaluations(
-    file: &mut (impl Read + Seek),
-    section: u64,
-    k: u32,
-) -> Result<Vec<G1Affine>, ParamsFault> {
-    file.seek(SeekFrom::Start(section + (G1_BYTES << k) - G1_BYTES))
-        .map_err(at("read"))?;
-    let rows = 1_usize << k;
-    let points = read_g1(file, rows)?;
-    Ok((0..rows)
-        .map(|row| points[row.wrapping_mul(ROOT_EXPONENT) % rows])
-        .collect())
-}
 
 /// Finds the power and the points, and holds every length to the file's own.
 pub(super) fn places(
@@ -84,16 +61,18 @@ pub(super) fn places(
             _ => {}
         }
     }
-    let (Some(power), Some(g1), Some(g2)) = (power, g1, g2) else {
+    let (Some((curve, power)), Some(g1), Some(g2)) = (power, g1, g2) else {
         return Err(ParamsFault::Unknown);
     };
     // 2 * 2^power - 1 points in the first group, 2^power in the second.
     let points = [(2_u64 << power) - 1, 1 << power];
-    if [g1.1, g2.1] != [points[0] * G1_BYTES, points[1] * G2_BYTES] {
+    let each = curve.facts().point_bytes as u64;
+    if [g1.1, g2.1] != [points[0] * each, points[1] * 2 * each] {
         return Err(ParamsFault::Unknown);
     }
     let evaluations = prepared.and_then(|(body, bytes)| (bytes >= g1.1).then_some(body));
     Ok(PointOffsets {
+        curve,
         k: power,
         g1: g1.0,
         g2: g2.0,
@@ -101,20 +80,28 @@ pub(super) fn places(
     })
 }
 
-/// The curve's base field and the power.
-fn header(file: &mut impl Read) -> Result<u32, ParamsFault> {
-    let mut modulus = [0; 32];
-    if number(file)? != 32 {
-        return Err(ParamsFault::Curve);
-    }
-    file.read_exact(&mut modulus).map_err(at("read"))?;
-    if modulus != MODULUS {
+/// The curve, which its base field names, and the power.
+fn header(file: &mut impl Read) -> Result<(Curve, u32), ParamsFault> {
+    let bytes = number(file)? as usize;
+    let mut curves = Curve::ALL.iter().copied();
+    let curve = curves
+        .find(|it| it.facts().point_bytes / 2 == bytes)
+        .ok_or(ParamsFault::Curve)?;
+    let mut found = vec![0; bytes];
+    file.read_exact(&mut found).map_err(at("read"))?;
+    if !on_curve!(curve, modulus()).starts_with(&found) {
         return Err(ParamsFault::Curve);
     }
     match number(file)? {
-        power @ 1..=POWER_MAX => Ok(power),
+        power @ 1..=POWER_MAX => Ok((curve, power)),
         _ => Err(ParamsFault::Unknown),
     }
+}
+
+/// The modulus of a curve's base field, little-endian.
+fn modulus<E: Pairing>() -> Vec<u8> {
+    let words = <E::Kernels as aureole_kernels::Curve>::Base::ORDER;
+    words.map(u64::to_le_bytes).concat()
 }
 
 fn number(file: &mut impl Read) -> Result<u32, ParamsFault> {

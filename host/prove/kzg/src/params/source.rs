@@ -3,56 +3,67 @@
 use std::{
     collections::BTreeMap,
     fmt,
-    path::Path,
+    path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError, Weak},
 };
 
 use aureole_ir::CheckedCircuit;
 
-use super::{
-    Ceremony, CeremonyName, Forgeable, Origin, Params, ParamsDir, folder::Folder, forgeable,
-};
-use crate::{Error, K_MAX, K_SLOW, limits::K_SMALL};
+use super::{Ceremony, CeremonyName, Forgeable, Origin, Params, ParamsDir, folder::Folder};
+use crate::{Curve, Error, K_MAX, limits::K_SMALL};
 
 /// Where public parameters come from.
 pub trait ParamsSource: fmt::Debug + Send + Sync {
     /// Whether their secret may be known.
     type Origin: Origin;
 
-    /// The parameters for circuits of 2^k rows that name no ceremony.
+    /// The parameters of a ceremony for 2^k rows. Forgeable parameters stand in for every ceremony.
     ///
     /// # Errors
-    /// If the source has no parameters for so many rows.
-    fn get(&self, k: u32) -> Result<Arc<Params<Self::Origin>>, Error>;
+    /// If the source has no parameters for so many rows, [`Error::NoCeremony`], or [`Error::OtherCurve`].
+    fn over(
+        &self,
+        curve: Curve,
+        ceremony: Option<&str>,
+        k: u32,
+    ) -> Result<Arc<Params<Self::Origin>>, Error>;
 
-    /// The parameters of a ceremony. Forgeable parameters stand in for every ceremony.
+    /// The parameters for circuits over BN254 that name no ceremony.
     ///
     /// # Errors
-    /// As [`ParamsSource::get`], and [`Error::NoCeremony`].
-    fn get_of(&self, ceremony: Option<&str>, k: u32) -> Result<Arc<Params<Self::Origin>>, Error> {
-        let ceremony = CeremonyName::or_default(ceremony)?;
-        match ceremony.is_default() || Self::Origin::FORGEABLE {
-            true => self.get(k),
-            false => Err(Error::NoCeremony {
-                name: ceremony.to_string(),
-            }),
-        }
+    /// As [`ParamsSource::over`].
+    fn get(&self, k: u32) -> Result<Arc<Params<Self::Origin>>, Error> {
+        self.over(Curve::Bn254, None, k)
     }
 
     /// The parameters for a circuit.
     ///
     /// # Errors
-    /// As [`ParamsSource::get_of`].
+    /// As [`ParamsSource::over`].
     fn of(&self, circuit: &CheckedCircuit) -> Result<Arc<Params<Self::Origin>>, Error> {
-        self.get_of(circuit.circuit().ceremony.as_deref(), circuit.shape().k)
+        let recorded = circuit.circuit();
+        self.over(
+            Curve::of(recorded)?,
+            recorded.ceremony.as_deref(),
+            recorded.k,
+        )
+    }
+
+    /// The smallest parameters of a circuit's ceremony. They have all that a verifier reads.
+    ///
+    /// # Errors
+    /// As [`ParamsSource::over`].
+    fn smallest_of(&self, circuit: &CheckedCircuit) -> Result<Arc<Params<Self::Origin>>, Error> {
+        let recorded = circuit.circuit();
+        self.over(Curve::of(recorded)?, recorded.ceremony.as_deref(), 1)
     }
 }
 
 /// Parameters with a publicly known secret: for testing without a ceremony's file.
 #[derive(Debug, Default)]
 pub struct UnsafeSetup {
-    folder: Option<Folder>,
-    loaded: Loaded<u32, Forgeable>,
+    dir: Option<PathBuf>,
+    loaded: Loaded<(Curve, u32), Forgeable>,
 }
 
 /// Parameters in memory. Large ones go with the last key that uses them.
@@ -68,12 +79,11 @@ struct Entry<O: Origin> {
 impl ParamsSource for ParamsDir {
     type Origin = Ceremony;
 
-    fn get(&self, k: u32) -> Result<Arc<Params>, Error> {
-        Self::get(self, k)
-    }
-
-    fn get_of(&self, ceremony: Option<&str>, k: u32) -> Result<Arc<Params>, Error> {
-        self.load(CeremonyName::or_default(ceremony)?, k)
+    fn over(&self, curve: Curve, ceremony: Option<&str>, k: u32) -> Result<Arc<Params>, Error> {
+        let ceremony = CeremonyName::or_default(curve, ceremony)?;
+        let params = self.load(ceremony, k)?;
+        ceremony.serves(params.curve(), curve)?;
+        Ok(params)
     }
 }
 
@@ -83,12 +93,8 @@ impl UnsafeSetup {
     /// Keeps large parameters below the folder of a [`ParamsDir`], which never reads them.
     #[must_use]
     pub fn beside(dir: &Path) -> Self {
-        let folder = Folder {
-            path: dir.join("unsafe"),
-            ceremony: forgeable::fingerprint(),
-        };
         Self {
-            folder: Some(folder),
+            dir: Some(dir.to_owned()),
             loaded: Loaded::default(),
         }
     }
@@ -97,10 +103,22 @@ impl UnsafeSetup {
 impl ParamsSource for UnsafeSetup {
     type Origin = Forgeable;
 
-    fn get(&self, k: u32) -> Result<Arc<Params<Forgeable>>, Error> {
-        let make = || Params::make_forgeable(k);
-        self.loaded.get_or(k, || match (&self.folder, k) {
-            (Some(folder), K_SLOW..=K_MAX) => folder.make_once(k, Forgeable, make),
+    fn over(
+        &self,
+        curve: Curve,
+        ceremony: Option<&str>,
+        k: u32,
+    ) -> Result<Arc<Params<Forgeable>>, Error> {
+        CeremonyName::or_default(curve, ceremony)?;
+        let make = || Params::make_forgeable_over(curve, k);
+        self.loaded.get_or((curve, k), || match &self.dir {
+            Some(dir) if (curve.k_slow()..=K_MAX).contains(&k) => {
+                let folder = Folder {
+                    path: dir.join(curve.facts().unsafe_folder),
+                    ceremony: CeremonyName::forgeable(curve),
+                };
+                folder.make_once(k, Forgeable, make)
+            }
             _ => make(),
         })
     }

@@ -40,12 +40,76 @@ pub fn circuit(backend: &str) -> CheckedCircuit {
     if let Some(kzg) = each.into_iter().find(|kzg| kzg.name() == backend) {
         (circuit.backend, circuit.field) = (kzg, Field::Bn254Scalar);
     }
+    if backend == "kzg-bls12-381" {
+        circuit = without_lookup();
+    }
     #[cfg(feature = "midnight")]
     if backend == "midnight" {
         circuit = midnight::circuit();
     }
     assert_eq!(circuit.backend.name(), backend, "give it a circuit here");
     circuit.check(&Limits::default()).unwrap()
+}
+
+/// The same product as circom's translation would have it.
+fn without_lookup() -> aureole_ir::Circuit {
+    use aureole_ir::{
+        Column, ColumnKind, Constraint, Expression, FixedCell, Gate, PublicInput, Query,
+    };
+
+    let query = |column| Query {
+        column,
+        rotation: 0,
+    };
+    let constraint = |expression| Constraint {
+        name: "product".to_owned(),
+        expression,
+    };
+    let mut expressions = Vec::from_iter((0..3).map(Expression::Advice));
+    expressions.extend([
+        Expression::Fixed(0),
+        Expression::Instance(0),
+        Expression::Product(0, 1),
+        Expression::Negated(2),
+        Expression::Sum(5, 6),
+        Expression::Product(3, 7),
+        Expression::Sum(4, 6),
+        Expression::Product(3, 9),
+    ]);
+    aureole_ir::Circuit {
+        backend: aureole_ir::Backend::KzgBls12381,
+        field: Field::Bls12381Scalar,
+        k: 4,
+        constraint_system: aureole_ir::ConstraintSystem {
+            advice_columns: 3,
+            fixed_columns: 1,
+            instance_columns: 1,
+            advice_queries: (0..3).map(query).collect(),
+            fixed_queries: vec![query(0)],
+            instance_queries: vec![query(0)],
+            expressions,
+            gates: vec![Gate {
+                name: "multiply".to_owned(),
+                constraints: [8, 10].map(constraint).into(),
+            }],
+            permutation: vec![Column {
+                kind: ColumnKind::Advice,
+                index: 2,
+            }],
+            ..Default::default()
+        },
+        layout: aureole_ir::Layout {
+            fixed_cells: vec![FixedCell {
+                column: 0,
+                row: 0,
+                value: FieldElement::from_limbs([1, 0, 0, 0]),
+            }],
+            ..Default::default()
+        },
+        public_inputs: vec![PublicInput::new("product", 0, 1)],
+        accumulator: None,
+        ceremony: None,
+    }
 }
 
 fn elements(numbers: &[u64]) -> Vec<u8> {
@@ -258,7 +322,7 @@ fn a_contract_takes_the_public_inputs_of_each_witness_and_the_proof() {
         for witnesses in [1, 3] {
             let contract = backend.contract_for(circuit, witnesses).unwrap();
             let bytes = 32 * u64::from(witnesses) + facts.proof_bytes_of(witnesses);
-            let for_chain = circuit.circuit().backend.transcript() == Some(Transcript::Keccak);
+            let for_chain = circuit.circuit().backend.has_contract();
             let calldata_bytes = contract.map(|contract| contract.cost.calldata_bytes);
             assert_eq!(calldata_bytes, for_chain.then_some(bytes));
         }

@@ -1,4 +1,4 @@
-//! The module that proves for Ethereum, with KZG over BN254.
+//! The module that proves for Ethereum, with KZG over BN254. With the feature `bls12-381` it is the module of that curve.
 
 use std::sync::Arc;
 
@@ -16,6 +16,8 @@ impl Keys for Evm {
     fn memory_bytes(shape: &Shape) -> u64 {
         // An estimate reads no parameters.
         let backend = Halo2Kzg::new(UnsafeSetup::default(), 0);
+        #[cfg(feature = "bls12-381")]
+        let backend = backend.over(aureole_kzg::Curve::Bls12381);
         backend.cost(shape, 1).memory.whole_bytes()
     }
 

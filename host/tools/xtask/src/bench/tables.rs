@@ -86,6 +86,9 @@ pub(super) enum Table {
         /// The program of rapidsnark, built as tests/bench/README.md says
         #[arg(long, value_name = "FILE")]
         rapidsnark: PathBuf,
+        /// The curve, by circom's name for its prime
+        #[arg(long, default_value = "bls12381", value_parser = ["bls12381", "bn128"])]
+        prime: String,
         /// Turns of each side
         #[arg(long, default_value_t = 2)]
         rounds: u32,
@@ -173,6 +176,11 @@ impl Table {
             Self::Zkbugs { .. } => ("zkbugs", "docs/audit.md", targets::ZKBUGS),
             Self::Mutants { .. } => ("mutants", "docs/audit.md", targets::MUTANTS),
             Self::Release { .. } => ("release", page::TARGETS, targets::RELEASE),
+            Self::Circom { prime, .. } if prime == "bls12381" => (
+                "circom-bls12-381",
+                "docs/circom.md",
+                targets::CIRCOM_BLS12_381,
+            ),
             Self::Circom { .. } => ("circom", "docs/circom.md", targets::CIRCOM),
             Self::Large { .. } => ("large", provers::PAGE, &[]),
         }
@@ -253,13 +261,14 @@ impl Table {
             }
             Self::Circom {
                 rapidsnark,
+                prime,
                 rounds,
                 circuits,
             } => {
                 super::build(workspace)?;
                 let mut bench = command(
                     "target/release/bench",
-                    &["circom", &rounds.to_string()],
+                    &["circom", &rounds.to_string(), prime],
                     &[],
                 );
                 bench.arg(std::path::absolute(rapidsnark)?).args(circuits);
@@ -279,7 +288,8 @@ mod tests {
     -> anyhow::Result<()> {
         let workspace = crate::workspace()?;
         let read = |path: &str| std::fs::read_to_string(workspace.join(path));
-        let circom = Table::Circom {
+        let circom = |prime: &str| Table::Circom {
+            prime: prime.to_owned(),
             rapidsnark: PathBuf::new(),
             rounds: 1,
             circuits: Vec::new(),
@@ -287,9 +297,12 @@ mod tests {
         let zkbugs = Table::Zkbugs {
             checkout: PathBuf::new(),
         };
-        let tables = Table::all()
-            .into_iter()
-            .chain([Table::Release { rounds: 1 }, circom, zkbugs]);
+        let tables = Table::all().into_iter().chain([
+            Table::Release { rounds: 1 },
+            circom("bn128"),
+            circom("bls12381"),
+            zkbugs,
+        ]);
         for (name, path, promises) in tables.map(|table| table.place()) {
             let written = page::with_block(&read(path)?, name, "");
             assert!(written.is_some(), "{name} in {path}");

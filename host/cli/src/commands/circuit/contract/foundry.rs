@@ -56,6 +56,7 @@ const TEMPLATES: [(&str, &str); 8] = [
 /// What a project is made of.
 pub(super) struct Project<'a> {
     pub(super) contract: &'a rest::Contract,
+    pub(super) field: aureole_ir::Field,
     /// In the contract's order.
     pub(super) inputs: &'a [PublicInput],
     pub(super) signals: &'a super::Signals,
@@ -103,9 +104,9 @@ pub(super) fn calldata_of(folder: &Path, contract: &rest::Contract) -> anyhow::R
     if let Some(fault) = bundle.calldata_fault()? {
         anyhow::bail!(fault);
     }
-    let digits = bundle
-        .calldata
-        .with_context(|| format!("{shown} has no {CALLDATA}: get the bundle again"))?;
+    let digits = bundle.calldata.with_context(|| {
+        format!("{shown} has no {CALLDATA}: give the folder that `aureole prove -o` writes")
+    })?;
     let calldata = hex::decode(digits.trim_start_matches("0x"))?;
     ensure!(
         calldata.len() as u64 == contract.cost.calldata_bytes,
@@ -237,6 +238,13 @@ impl Project<'_> {
         let filled = TEMPLATES.map(|(file, template)| {
             let text = template
                 .replace("%VERIFIER%", super::name(self.contract))
+                .replace(
+                    "%MODULUS%",
+                    &format!(
+                        "{:#x}",
+                        num_bigint::BigUint::from_bytes_le(&self.field.modulus())
+                    ),
+                )
                 .replace("%STATEMENTS%", &self.statements.to_string())
                 .replace("%INPUTS%", &each.to_string())
                 .replace("%START%", &start.to_string())

@@ -24,7 +24,11 @@ impl Witnesses for Sandboxed<'_> {
         let Some(input) = input.and_then(|it| self.schemas.check_input(&it).ok()) else {
             return Ok(None);
         };
-        match Handle::current().block_on(self.host.witness(self.recording, &secret(&input))) {
+        // The search tries hundreds of inputs, whose printed lines would bury its result.
+        let input = secret(&input);
+        match Handle::current().block_on(aureole_worker_engine::quietly(
+            self.host.witness(self.recording, &input),
+        )) {
             Ok(witness) => Witness::decode(witness.expose())
                 .map(Some)
                 .map_err(|it| it.to_string()),

@@ -11,7 +11,7 @@ use anyhow::{Context as _, anyhow, bail, ensure};
 use aureole_build::Component;
 use aureole_circom::{Error, Sources, Translated};
 use aureole_circom_check::R1cs;
-use aureole_ir::Limits;
+use aureole_ir::{Field, Limits};
 use aureole_proof_file::{Presentation, public_name};
 use aureole_prover::K_MAX;
 use indicatif::ProgressBar;
@@ -119,6 +119,10 @@ async fn checked_component(
             "checked: {} rows (k = {}) imply all {} constraints",
             shape.rows_used, shape.k, r1cs.constraint_count
         ));
+        print::remark(match r1cs.field {
+            Field::Bls12381Scalar => "curve: BLS12-381, which is circom's prime `bls12381`",
+            _ => "curve: BN254, which is circom's prime `bn128`",
+        });
         let inputs = described.public_inputs.iter().map(|it| (&*it.name, &*it.summary));
         let signals = Presentation::default().with_signals(inputs.clone()).signals;
         let names = Vec::from_iter(inputs.map(|(name, _)| match signals.get(name) {

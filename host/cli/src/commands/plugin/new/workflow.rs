@@ -23,7 +23,7 @@ fn pin(from: Option<&Origin>, chain: Option<Chain>) -> Option<&'static str> {
         (Some(Origin::FirstParty(original)), _) => match original {
             Original::Merkle => "485206085efff8558a381745d29c26e35e7d938420b825a6c760eefbc7d890d0",
             Original::Range => "88f54e5e93ec75f028e52b2abe26ef2eb7df014dbf77f7fc69db815fe3b91725",
-            Original::Member => "eb8fd8e22efc6e96b118c64bc2c403cb54357a9046be2e336db29407cb072535",
+            Original::Member => "ee7ef35c6c16bf9dd4b45b74b05a799fdfab8045852025f9bf9c7c8bfb0bac10",
         },
         (Some(Origin::Crate(_)), _) => return None,
     })

@@ -152,7 +152,7 @@ fn setup() -> Operation {
         .says(
             "Downloads a circuit's public parameters",
             "With them and the plugin's component, a browser makes the circuit's proofs itself. A \
-             node serves them up to k = 18, over Pasta and over BN254.",
+             node serves them up to k = 18, except for Midnight's own circuits.",
         )
         .with(parameters::circuit())
         .downloads("The parameters in halo2's own form. The ETag is their SHA-256.")
@@ -187,7 +187,7 @@ fn contract() -> Operation {
         .says(
             "Returns a circuit's verifier contract",
             "The contract verifies the circuit's proofs on Ethereum and compatible chains. Only \
-             circuits over BN254 have one.",
+             circuits over BN254, and circom's over BLS12-381, have one.",
         )
         .with(parameters::circuit())
         .answers::<Contract>(200, &[], "The contract and its cost on the chain.")

@@ -5,12 +5,15 @@
 //!
 //! The four low limbs of a reduced element and of a factor are at most [`LIMB_MAX`] in size. The last limb is at most
 //! [`Fma::TOP_MAX`], and a factor's is at most twice that. Products need [the default rounding](crate::rounding).
+//!
+//! BLS12-381's coordinates have eight limbs of 48 bits in the same way, and [a product of their own](wide).
 
 mod product;
 mod sum;
 mod terms;
 #[cfg(test)]
 mod tests;
+mod wide;
 
 use std::marker::PhantomData;
 
@@ -20,7 +23,7 @@ use self::{
 };
 use super::{Form, LIMBS_MAX, Number, Prepared, VectorOf, limb_count, limbs, register::Register};
 use crate::{
-    Coordinate, Integer,
+    Coordinate,
     field::{bits_from, power_of_two, subtract},
     lanes::limbs::unrolled,
 };
@@ -33,15 +36,12 @@ const SLACK: f64 = 64.0 / B;
 
 const LIMB_MAX: f64 = 0.5 + SLACK;
 
-/// Between 2 and 4, the mantissa of a double counts in steps of 1 / B.
-const TWO: f64 = 2.0;
-
 pub(super) struct Fma<F, R>(PhantomData<(F, R)>);
 
 /// Without optimisation a product would compute its bounds at run time, and take 800 KiB of the stack.
 pub(crate) const IS_COMPILED: bool = !cfg!(unoptimised);
 
-/// Whether the field is one of Pasta's or BN254's. The bounds of a product depend on the prime's limbs.
+/// Whether the field is one of Pasta's or BN254's, or that of BLS12-381's coordinates. The bounds of a product depend on the prime's limbs.
 pub(crate) const fn covers<F: Coordinate>() -> bool {
     IS_COMPILED
         && matches!(
@@ -60,52 +60,76 @@ pub(crate) const fn covers<F: Coordinate>() -> bool {
                 0x3064_4e72_e131_a029,
                 0,
                 0
-            ]
+            ] | [0xb9fe_ffff_ffff_aaab, _, _, _, _, 0x1a01_11ea_397f_e69a]
         )
 }
 
+const fn is_wide<F: Coordinate>() -> bool {
+    limb_count::<F>() == LIMBS_MAX
+}
+
+const fn limb_bits<F: Coordinate>() -> usize {
+    if is_wide::<F>() { wide::BITS } else { BITS }
+}
+
 /// The limbs of an integer in two's complement.
-const fn balanced(integer: Integer) -> [f64; 5] {
-    let (mut limbs, mut carry) = ([0.0; 5], 0);
-    unrolled!(i in [0 1 2 3] {
-        let limb = (bits_from(&integer, BITS * i) % (1 << BITS)) as i64 + carry;
-        carry = (limb + (1 << (BITS - 1))) >> BITS;
-        limbs[i] = (limb - (carry << BITS)) as f64 / B;
+const fn balanced<F: Coordinate>(integer: [u64; 6]) -> Number<f64> {
+    let (bits, last) = (limb_bits::<F>(), limb_count::<F>() - 1);
+    let (mut limbs, mut carry, unit) = ([0.0; LIMBS_MAX], 0, (1_u64 << bits) as f64);
+    unrolled!(i in [0 1 2 3 4 5 6] below limb_count::<F>() - 1, {
+        let limb = (bits_from(&integer, bits * i) % (1 << bits)) as i64 + carry;
+        carry = (limb + (1 << (bits - 1))) >> bits;
+        limbs[i] = (limb - (carry << bits)) as f64 / unit;
     });
-    limbs[4] = ((integer[3] as i64 >> (4 * BITS % 64)) + carry) as f64 / B;
+    limbs[last] = ((integer[last * bits / 64] as i64 >> (last * bits % 64)) + carry) as f64 / unit;
     limbs
 }
 
 /// The limbs of an integer below the prime, or of that less the prime if this is nearer to zero.
-pub(crate) const fn centred(integer: Integer, prime: Integer) -> [f64; 5] {
-    balanced(match integer[3] > prime[3] / 2 {
-        true => subtract(integer, prime).0,
+pub(crate) const fn centred<F: Coordinate>(integer: [u64; 6]) -> Number<f64> {
+    let top = size_of::<F::Words>() / 8 - 1;
+    balanced::<F>(match integer[top] > F::ORDER[top] / 2 {
+        true => subtract(integer, F::ORDER).0,
         false => integer,
     })
 }
 
 impl<F: Coordinate, R: Register> Fma<F, R> {
-    const ORDER: Integer = [F::ORDER[0], F::ORDER[1], F::ORDER[2], F::ORDER[3]];
-    const PRIME: [f64; 5] = balanced(Self::ORDER);
+    const LAST: usize = limb_count::<F>() - 1;
+    /// The field's own B.
+    const BASE: f64 = (1_u64 << limb_bits::<F>()) as f64;
+    /// From this size to twice that, the mantissa of a double counts in steps of 1 / B.
+    const OFFSET: f64 = (1_u64 << 52) as f64 / Self::BASE;
+
+    const PRIME: Number<f64> = balanced::<F>(F::ORDER);
     /// Pasta's primes are 2^254 and three limbs.
     const IS_SPARSE: bool = Self::PRIME[4] == 0.5 && Self::PRIME[3] == 0.0;
-    /// Half the prime. BN254's quotient is rounded twice, which leaves up to three quarters.
-    const TOP_MAX: f64 = Self::PRIME[4] * if Self::IS_SPARSE { 0.5 } else { 0.75 } + SLACK;
+    /// Half the prime. The quotient of any other than Pasta's is rounded several times, which leaves more.
+    const TOP_MAX: f64 = SLACK
+        + Self::PRIME[Self::LAST]
+            * match (Self::IS_SPARSE, is_wide::<F>()) {
+                (true, _) => 0.5,
+                (false, false) => 0.75,
+                (false, true) => wide::PRIMES_LEFT,
+            };
 
-    const fn constant(integer: Integer) -> Number<u64> {
-        let (limbs, mut bits) = (centred(integer, Self::ORDER), [0; LIMBS_MAX]);
-        unrolled!(i in [0 1 2 3 4] { bits[i] = limbs[i].to_bits(); });
+    const fn constant(integer: [u64; 6]) -> Number<u64> {
+        let (limbs, mut bits) = (centred::<F>(integer), [0; LIMBS_MAX]);
+        unrolled!(i in [0 1 2 3 4 5 6 7] { bits[i] = limbs[i].to_bits(); });
         bits
     }
 
-    /// 2^-256 modulo the prime.
-    const LIBRARY_INVERSE: Integer = {
-        let (mut power, mut bits) = ([1, 0, 0, 0], 0);
-        while bits < 256 {
+    /// The bits by which the library's Montgomery form is shifted.
+    const LIBRARY_BITS: usize = 8 * size_of::<F::Words>();
+
+    /// The inverse of that power of two, modulo the prime.
+    const LIBRARY_INVERSE: [u64; 6] = {
+        let (mut power, mut bits) = ([1, 0, 0, 0, 0, 0], 0);
+        while bits < Self::LIBRARY_BITS {
             if power[0] % 2 == 1 {
-                power = subtract(power, subtract([0; 4], Self::ORDER).0).0;
+                power = subtract(power, subtract([0; 6], F::ORDER).0).0;
             }
-            unrolled!(word in [0 1 2 3] { power[word] = bits_from(&power, 64 * word + 1); });
+            unrolled!(word in [0 1 2 3 4 5] { power[word] = bits_from(&power, 64 * word + 1); });
             bits += 1;
         }
         power
@@ -114,7 +138,7 @@ impl<F: Coordinate, R: Register> Fma<F, R> {
     /// `a - times p`.
     #[inline(always)]
     fn less_primes(mut a: Number<R>, times: R) -> Number<R> {
-        unrolled!(i in [0 1 2 3 4] {
+        unrolled!(i in [0 1 2 3 4 5 6 7] below limb_count::<F>(), {
             if Self::PRIME[i] != 0.0 {
                 a[i] = times.fma(R::double(-Self::PRIME[i]), a[i]);
             }
@@ -122,31 +146,31 @@ impl<F: Coordinate, R: Register> Fma<F, R> {
         a
     }
 
-    /// Carries until the four low limbs are at least 0 and below 1.
+    /// Carries until the low limbs are at least 0 and below 1.
     #[inline(always)]
     fn unsigned(mut a: Number<R>) -> Number<R> {
-        unrolled!(i in [0 1 2 3] {
+        unrolled!(i in [0 1 2 3 4 5 6] below Self::LAST, {
             let whole = a[i].floor();
-            (a[i], a[i + 1]) = (a[i].fsub(whole), whole.fma(R::double(1.0 / B), a[i + 1]));
+            (a[i], a[i + 1]) = (a[i].fsub(whole), whole.fma(R::double(1.0 / Self::BASE), a[i + 1]));
         });
         a
     }
 
-    /// The digits of a number that is at least 0 and below 2^255.
+    /// The digits of a number whose last limb is at least 0 and below 1.
     #[inline(always)]
     fn mantissas(a: Number<R>) -> Number<R> {
         let a = Self::unsigned(a);
-        limbs!(i => a[i].fadd(R::double(TWO)).xor(R::double(TWO)))
+        limbs!(i => a[i].fadd(R::double(Self::OFFSET)).xor(R::double(Self::OFFSET)))
     }
 }
 
 impl<F: Coordinate, R: Register> Form<F, R> for Fma<F, R> {
-    const BITS: usize = BITS;
+    const BITS: usize = limb_bits::<F>();
 
     const FOR_INTEGERS: Option<[Number<u64>; 2]> = None;
     const FOR_LIBRARY: [Number<u64>; 2] = [
         Self::constant(Self::LIBRARY_INVERSE),
-        Self::constant(power_of_two(256, Self::ORDER)),
+        Self::constant(power_of_two(Self::LIBRARY_BITS, F::ORDER)),
     ];
 
     #[inline(always)]
@@ -165,7 +189,9 @@ impl<F: Coordinate, R: Register> Form<F, R> for Fma<F, R> {
         // Doubles of this size are whole numbers.
         let large = R::double(3.0 * B);
         debug_assert!(crate::rounding::is_default());
-        let times = a[4].fma(R::double(1.0 / Self::PRIME[4]), large).fsub(large);
+        let times = a[Self::LAST]
+            .fma(R::double(1.0 / Self::PRIME[Self::LAST]), large)
+            .fsub(large);
         Self::factor(&Self::less_primes(*a, times))
     }
 
@@ -173,9 +199,9 @@ impl<F: Coordinate, R: Register> Form<F, R> for Fma<F, R> {
     #[inline(always)]
     fn factor(a: &Number<R>) -> Number<R> {
         let mut a = *a;
-        unrolled!(i in [3 2 1 0] {
+        unrolled!(i in [6 5 4 3 2 1 0] below Self::LAST, {
             let (whole, rest) = a[i].rounded();
-            (a[i], a[i + 1]) = (rest, whole.fma(R::double(1.0 / B), a[i + 1]));
+            (a[i], a[i + 1]) = (rest, whole.fma(R::double(1.0 / Self::BASE), a[i + 1]));
         });
         a
     }
@@ -190,7 +216,9 @@ impl<F: Coordinate, R: Register> Form<F, R> for Fma<F, R> {
         // Either operand of a single product may be the factor.
         let top = Self::TOP_MAX * if SQUARE || PAIR { 1.0 } else { 2.0 };
         let operand = |vector| Operand::new::<F>(vector, top);
-        if const { SQUARE } {
+        if const { is_wide::<F>() } {
+            Self::wide_product::<SQUARE, PAIR>([a, b, c, d])
+        } else if const { SQUARE } {
             let mut doubled = VectorOf::<F>::default();
             Self::store(&mut doubled, &Self::sum(a, a));
             let doubled = Operand::new::<F>(&doubled, top).with_twice_the_bounds();
@@ -229,17 +257,19 @@ impl<F: Coordinate, R: Register> Form<F, R> for Fma<F, R> {
 
     #[inline(always)]
     fn unpacked(digits: &Number<R>) -> Number<R> {
-        limbs!(i => digits[i].or(R::double(TWO)).fsub(R::double(TWO + 0.5)))
+        limbs!(i => digits[i].or(R::double(Self::OFFSET)).fsub(R::double(Self::OFFSET + 0.5)))
     }
 
     #[inline(always)]
     fn digits(a: &Number<R>) -> Number<R> {
         let a = Self::unsigned(*a);
-        Self::mantissas(Self::less_primes(a, a[4].floor()))
+        Self::mantissas(Self::less_primes(a, a[Self::LAST].floor()))
     }
 
     #[inline(always)]
     fn from_digits(digits: &Number<R>) -> Number<R> {
-        Self::reduced(&limbs!(i => digits[i].or(R::double(TWO)).fsub(R::double(TWO))))
+        Self::reduced(
+            &limbs!(i => digits[i].or(R::double(Self::OFFSET)).fsub(R::double(Self::OFFSET))),
+        )
     }
 }

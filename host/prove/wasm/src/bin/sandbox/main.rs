@@ -15,8 +15,6 @@ use self::instance::JsInstance;
 
 /// The member of the parameters that names a ceremony. The plugin never sees it.
 const CEREMONY: &str = "$ceremony";
-/// A circuit leaves this name out, so that naming it changes no key.
-const DEFAULT_CEREMONY: &str = "hermez";
 
 aureole_prove_wasm::export!(Sandbox);
 
@@ -62,13 +60,21 @@ impl Sandbox {
             }
             ([b"params", given @ ..], _, Some((description, _))) => {
                 (self.params, self.ceremony) = read_params(description, given.first().copied())?;
-                self.ceremony.as_deref().unwrap_or(DEFAULT_CEREMONY).into()
+                self.ceremony
+                    .as_deref()
+                    .or(default_ceremony(description))
+                    .unwrap_or_default()
+                    .into()
             }
             ([b"circuit"], Some(plugin), Some((description, _))) => {
                 let mut circuit = plugin
                     .circuit(&mut JsInstance, description, &params)
                     .map_err(failed)?;
-                if let Some(name) = self.ceremony.as_ref().filter(|it| *it != DEFAULT_CEREMONY) {
+                if let Some(name) = self
+                    .ceremony
+                    .as_ref()
+                    .filter(|it| Some(it.as_str()) != default_ceremony(description))
+                {
                     circuit.ceremony = Some(name.clone());
                 }
                 self.public_inputs.clone_from(&circuit.public_inputs);
@@ -152,6 +158,14 @@ impl Sandbox {
     }
 }
 
+/// A circuit leaves this name out, so that naming it changes no key. Other proof systems have no choice.
+fn default_ceremony(description: &Description) -> Option<&'static str> {
+    match description.backend.as_str() {
+        "kzg-bls12-381" => Some(ir::Midnight::CEREMONY),
+        name => name.starts_with("halo2-kzg").then_some("hermez"),
+    }
+}
+
 /// Returns the parameters for the plugin, and the ceremony that they name.
 fn read_params(
     description: &Description,
@@ -174,8 +188,8 @@ fn read_params(
         .map_err(|it| mismatch("params.schema", &it))?;
     let fault = match ceremony {
         None => return Ok((params, None)),
-        Some(_) if description.field != ir::Field::Bn254Scalar.name() => {
-            "is only for circuits over BN254: leave it out"
+        Some(_) if default_ceremony(description).is_none() => {
+            "is only for circuits over BN254, and for circom's: leave it out"
         }
         Some(Value::String(name)) => return Ok((params, Some(name))),
         Some(_) => "must be a name of `aureole params ceremonies`, or a fingerprint",

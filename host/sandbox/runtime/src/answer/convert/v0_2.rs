@@ -29,7 +29,7 @@ pub(super) fn circuit(
                 "`{name}` has one phase and no challenges"
             )));
         }
-        _ if !system.combine_selectors => {
+        _ if proof_system.backend == ir::Backend::Halo2Ipa && !system.combine_selectors => {
             return Err(unsupported(format!(
                 "`{name}` always combines selectors, and `combine-selectors` is false"
             )));

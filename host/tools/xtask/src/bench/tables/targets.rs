@@ -518,3 +518,41 @@ pub(super) const CIRCOM: &[Promise] = &[
         Target::AtMost(2048.0),
     ),
 ];
+
+pub(super) const CIRCOM_BLS12_381: &[Promise] = &[
+    promise(
+        "circom-bls12-381",
+        "/mean",
+        "a warm proof / rapidsnark's Groth16, with IFMA; geometric mean of five circuits",
+        Way::Turns,
+        Target::AtMost(0.65),
+    ),
+    promise(
+        "circom-bls12-381",
+        "/mean_without_avx512",
+        "that mean without AVX-512",
+        Way::Turns,
+        Target::AtMost(0.85),
+    ),
+    promise(
+        "circom-bls12-381",
+        "/plonk",
+        "a warm proof / rapidsnark's PLONK; highest of three",
+        Way::After,
+        Target::AtMost(0.5),
+    ),
+    promise(
+        "circom-bls12-381",
+        "/whole_task",
+        "a task with its witness / snarkjs's `groth16 fullprove`; highest of five",
+        Way::After,
+        Target::AtMost(0.25),
+    ),
+    promise(
+        "circom-bls12-381",
+        "/gas",
+        "gas for a proof of Semaphore",
+        Way::Alone,
+        Target::AtMost(440_000.0),
+    ),
+];

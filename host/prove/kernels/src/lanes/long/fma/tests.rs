@@ -95,84 +95,95 @@ fn a_slightly_larger_limb_does_not_fit_a_chain() {
     folds_are_exact::<pasta_curves::Fp>(SPARSE_FOLDED_MAX + 0.06);
 }
 
-/// The elements of a vector, from its limbs alone. They must be those of a reduced one, or `times` as large at the top.
-fn elements<F: Field>(vector: &AnyVector<F>, times: f64) -> [F; LANES] {
-    let limbs: &[[u64; LANES]] = cast(vector);
+/// The largest size of a limb of a reduced element, or of one that is `times` as large at the top.
+fn bound<F: Coordinate>(limb: usize, times: f64) -> f64 {
+    match limb < Fma::<F, TwoYmm>::LAST {
+        true => 0.5 + (LIMB_MAX - 0.5) * B / Fma::<F, TwoYmm>::BASE,
+        false => times * Fma::<F, TwoYmm>::TOP_MAX,
+    }
+}
+
+/// The elements of a vector, from its limbs alone. Those must be within their bounds.
+fn elements<F: Coordinate>(vector: &AnyVector<F>, times: f64) -> [F; LANES] {
+    let (limbs, base) = (cast::<_, [u64; LANES]>(vector), Fma::<F, TwoYmm>::BASE);
+    let number = |value: f64| F::from_canonical(&[value as u64]);
     from_fn(|lane| {
-        (0..5).rfold(F::ZERO, |higher, i| {
+        (0..limbs.len()).rfold(F::default(), |higher, i| {
             let limb = f64::from_bits(limbs[i][lane]);
-            assert!(
-                limb.abs()
-                    <= if i < 4 {
-                        LIMB_MAX
-                    } else {
-                        times * Fma::<F, TwoYmm>::TOP_MAX
-                    }
-            );
-            assert_eq!((limb * B).fract(), 0.0);
-            let size = F::from((limb.abs() * B) as u64);
-            higher * F::from(1 << BITS) + if limb < 0.0 { -size } else { size }
+            assert!(limb.abs() <= bound::<F>(i, times));
+            assert_eq!((limb * base).fract(), 0.0);
+            let size = number(limb.abs() * base);
+            higher * number(base) + if limb < 0.0 { -size } else { size }
         })
     })
 }
 
 /// Limbs at their bounds, with the signs that the bits of `signs` give. Only their lowest digits differ by lane.
-fn extreme<F: Field>(signs: usize, times: f64) -> (AnyVector<F>, [F; LANES]) {
-    let mut vector = AnyVector::<F>::default();
+fn extreme<F: Coordinate>(signs: usize, times: f64) -> (AnyVector<F>, [F; LANES]) {
+    let (mut vector, base) = (AnyVector::<F>::default(), Fma::<F, TwoYmm>::BASE);
     for (i, limb) in cast_mut::<_, [u64; LANES]>(&mut vector)
         .iter_mut()
         .enumerate()
     {
-        let bound = if i < 4 {
-            LIMB_MAX
-        } else {
-            times * Fma::<F, TwoYmm>::TOP_MAX
-        };
         // The last limb leaves room for a carry from the others.
-        let size =
-            |lane: usize| ((bound * B).floor() - (i / 4 + lane * (signs + i) % 67) as f64) / B;
+        let less = |lane: usize| i / Fma::<F, TwoYmm>::LAST + lane * (signs + i) % 67;
+        let size = |lane| ((bound::<F>(i, times) * base).floor() - less(lane) as f64) / base;
         *limb = from_fn(|lane| size(lane).to_bits() | ((signs >> i) as u64) << 63);
     }
     (vector, elements(&vector, times))
 }
 
-fn is_exact_at_the_bounds<F: Field>() {
+/// Checks an operation's result for these operands. The third is a factor.
+type Check<'a, F> = &'a dyn Fn(&dyn Fn(&mut AnyVector<F>), &dyn Fn(usize) -> F);
+type Operands<F> = [(AnyVector<F>, [F; LANES]); 3];
+
+fn with_all_signs<F: Coordinate>(test: impl Fn(Lanes<F>, Check<'_, F>, Operands<F>)) {
     let mut all = Arithmetic::all();
     all.retain(|arithmetic| arithmetic.name().starts_with("fma"));
     assert!(covers::<F>() && !all.is_empty());
+    let count = limb_count::<F>();
     for lanes in all.into_iter().map(Lanes::<F>::new) {
-        for signs in 0..1 << 10 {
-            let [(va, a), (vb, b)] = [signs, signs >> 5].map(|signs| extreme::<F>(signs, 1.0));
-            let (vf, f) = extreme::<F>(signs, 2.0);
-            let check = |operation: &dyn Fn(&mut AnyVector<F>), expected: &dyn Fn(usize) -> F| {
-                let mut out = va;
+        for signs in 0..1 << (2 * count) {
+            let each = [(signs, 1.0), (signs >> count, 1.0), (signs, 2.0)];
+            let operands = each.map(|(signs, times)| extreme::<F>(signs, times));
+            let check: Check<'_, F> = &|operation, expected| {
+                let mut out = operands[0].0;
                 operation(&mut out);
-                assert_eq!(
-                    elements(&out, 1.0),
-                    from_fn(expected),
-                    "{lanes:?}, signs {signs}"
-                );
+                let found = elements(&out, 1.0);
+                assert_eq!(found, from_fn(expected), "{lanes:?}, signs {signs}");
             };
-            let m = lanes.multiplier(b[0]);
-            check(&|out| lanes.mul(out, &vf, &vb), &|i| f[i] * b[i]);
-            check(&|out| lanes.mul(out, &vb, &vf), &|i| f[i] * b[i]);
-            check(&|out| lanes.square(out, &va), &|i| a[i] * a[i]);
-            check(&|out| lanes.mul_pair(out, &va, &vb, &vb, &va), &|i| {
-                a[i] * (b[i] + b[i])
-            });
-            check(&|out| lanes.scale(out, &vf, &m), &|i| f[i] * b[0]);
-            check(&|out| lanes.scale_pair(out, &va, &m, &va, &m), &|i| {
-                a[i] * (b[0] + b[0])
-            });
-            check(&|out| lanes.third_root(out, &va, &mut { vb }), &|i| {
-                b[i] - a[i] - a[i]
-            });
-            check(&|out| lanes.unpack(out, lanes.pack(&vb).each_ref()), &|i| {
-                b[i]
-            });
-            assert_eq!(lanes.integers(&va), a.map(F::integer));
+            test(lanes, check, operands);
         }
     }
+}
+
+fn products_are_exact<F: Coordinate>() {
+    with_all_signs::<F>(|lanes, check, [(va, a), (vb, b), (vf, f)]| {
+        check(&|out| lanes.mul(out, &vf, &vb), &|i| f[i] * b[i]);
+        check(&|out| lanes.mul(out, &vb, &vf), &|i| f[i] * b[i]);
+        check(&|out| lanes.square(out, &va), &|i| a[i] * a[i]);
+        check(&|out| lanes.mul_pair(out, &va, &vb, &vb, &va), &|i| {
+            a[i] * (b[i] + b[i])
+        });
+        check(&|out| lanes.third_root(out, &va, &mut { vb }), &|i| {
+            b[i] - a[i] - a[i]
+        });
+        check(&|out| lanes.unpack(out, lanes.pack(&vb).each_ref()), &|i| {
+            b[i]
+        });
+        assert!(lanes.integers(&va) == a.map(F::canonical));
+    });
+}
+
+fn is_exact_at_the_bounds<F: Field>() {
+    products_are_exact::<F>();
+    with_all_signs::<F>(|lanes, check, [(va, a), (_, b), (vf, f)]| {
+        let m = lanes.multiplier(b[0]);
+        check(&|out| lanes.scale(out, &vf, &m), &|i| f[i] * b[0]);
+        check(&|out| lanes.scale_pair(out, &va, &m, &va, &m), &|i| {
+            a[i] * (b[0] + b[0])
+        });
+    });
 }
 
 #[test]
@@ -183,4 +194,6 @@ fn limbs_at_their_bounds_give_exact_and_reduced_results_with_all_signs() {
     is_exact_at_the_bounds::<halo2curves_axiom::bn256::Fr>();
     #[cfg(feature = "bn254")]
     is_exact_at_the_bounds::<halo2curves_axiom::bn256::Fq>();
+    #[cfg(feature = "bls12-381")]
+    products_are_exact::<midnight_curves::Fp>();
 }

@@ -1,9 +1,5 @@
 //! What identifies the files of Midnight's ceremony.
 
-use std::{fs::File, io::Read as _, path::Path};
-
-use super::{K_BYTES, POINT_BYTES, TAIL_BYTES};
-
 /// SHA-256 of the file for each k from 0, as the crate `midnight-base-crypto` 1.0.2 publishes them.
 const DIGESTS: [&str; 26] = [
     "59b30b3114a34ccbbfb599376e178fb8d9b3366cae2174c2f1da20e75847f823",
@@ -34,39 +30,37 @@ const DIGESTS: [&str; 26] = [
     "3289a751c938988cd2f54154d8722d1eda2cd11593064afdde82099b24ff4a58",
 ];
 
-/// The ceremony's secret times the generator of the second group. Each file ends with it, and a verifier needs no more.
-pub(super) const SECRET_IN_G2: &str = concat!(
-    "04bbe1a24fcc4f988c6ef268d0c1160eac0a0c4f53d80bd74f3d2e4667be27408625a83825354e27c70859883102eb43",
-    "07acb569b3187c0fd1993980aa52a6e9e2080b9697fab96abd5c5f1c3b988256f2d99366f1bbccf13cf0e20702fee18c",
-    "0f08179604abe8c1820bbed11127408dcb5072adcab85774a32d518b682350b06a22a87bf17887732a0af45ddfccbff8",
-    "10e1b221e2a5911d6f9683a36f4e7fe7d44281de86a186cc106c3336f58fece01e766dc4147d38e31936105a4944cb59"
-);
+/// The file for 2^8 rows, so that small circuits need no download.
+pub(super) static SMALLEST: &[u8] = include_bytes!("../../tests/data/bls_midnight_2p8");
 
 /// A published file. It has k, the secret's powers, the Lagrange basis, and two points of the second group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Published {
+pub struct MidnightFile {
     /// It is for circuits of up to 2^k rows.
     pub k: u32,
     /// Its SHA-256, in hex.
     pub sha256: &'static str,
 }
 
-impl Published {
+impl MidnightFile {
     /// Where Midnight's own tools download the files.
     pub const SOURCE: &'static str = "https://srs.midnight.network";
+
+    /// The secret's point in the second group. Each file ends with it, and a verifier needs no more.
+    pub const SECRET: [u8; 192] = match SMALLEST.last_chunk() {
+        Some(point) => *point,
+        None => unreachable!(),
+    };
 
     /// All files, the smallest first.
     pub fn all() -> impl Iterator<Item = Self> {
         (0..).zip(DIGESTS).map(|(k, sha256)| Self { k, sha256 })
     }
 
-    /// The one that a file claims to be, by its first bytes and its length.
+    /// The file for 2^k rows.
     #[must_use]
-    pub fn resembling(path: &Path) -> Option<Self> {
-        let (mut file, mut k) = (File::open(path).ok()?, [0; K_BYTES]);
-        file.read_exact(&mut k).ok()?;
-        let claim = (u32::from_le_bytes(k), file.metadata().ok()?.len());
-        Self::all().find(|file| (file.k, file.bytes()) == claim)
+    pub fn of(k: u32) -> Option<Self> {
+        Self::all().nth(k as usize)
     }
 
     /// Its SHA-256.
@@ -84,6 +78,6 @@ impl Published {
     /// Its length.
     #[must_use]
     pub fn bytes(self) -> u64 {
-        (K_BYTES + TAIL_BYTES) as u64 + ((2 * POINT_BYTES as u64) << self.k)
+        super::halo2::bytes(crate::Curve::Bls12381, self.k)
     }
 }
