@@ -185,16 +185,21 @@ fn cargo(verb: &str) -> Command {
     cargo
 }
 
-/// Lays out the files of Midnight's crates in the mirror and in the folder. They lack release 10 of `dust`.
-fn fill(mirror: &StandIn, folder: &Path) -> anyhow::Result<()> {
+/// A file in one of Midnight's crates.
+///
+/// # Errors
+/// If cargo cannot get the crate.
+pub fn shipped(name: &str, path: &str) -> anyhow::Result<PathBuf> {
     let metadata: Value =
         serde_json::from_slice(&run(cargo("metadata").arg("--format-version=1"))?)?;
-    let shipped = |name: &str, path: &str| {
-        let mut packages = metadata["packages"].as_array().into_iter().flatten();
-        let package = packages.find(|package| package["name"] == name);
-        let manifest = package.and_then(|package| package["manifest_path"].as_str());
-        anyhow::Ok(Path::new(manifest.context("a crate is missing")?).with_file_name(path))
-    };
+    let mut packages = metadata["packages"].as_array().into_iter().flatten();
+    let package = packages.find(|package| package["name"] == name);
+    let manifest = package.and_then(|package| package["manifest_path"].as_str());
+    Ok(Path::new(manifest.context("a crate is missing")?).with_file_name(path))
+}
+
+/// Lays out the files of Midnight's crates in the mirror and in the folder. They lack release 10 of `dust`.
+fn fill(mirror: &StandIn, folder: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(folder)?;
     let lay = |source: &Path, served: &str, installed: &str| {
         let (served, installed) = (mirror.file(served), folder.join(installed));

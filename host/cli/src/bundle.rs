@@ -30,7 +30,6 @@ use aureole_ir::{Circuit, FieldElement, parse_element};
 use aureole_proof_file::ProofFile;
 use aureole_worker_engine::together;
 use clap::ValueEnum;
-use num_bigint::BigUint;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -307,8 +306,7 @@ impl Bundle {
     fn signals(&self, circuit: &Circuit) -> anyhow::Result<Vec<String>> {
         let flat = self.flat_public_inputs(circuit)?;
         let words = together::calldata(&circuit.public_inputs, &flat, &[]);
-        let numbers = words.chunks(32).map(BigUint::from_bytes_be);
-        Ok(numbers.map(|number| number.to_string()).collect())
+        Ok(aureole_proof_file::signals_of(&words))
     }
 
     /// Whether the folder has a `public.json` with this bundle's public inputs.

@@ -56,8 +56,20 @@ export type Json = null | boolean | number | string | Json[] | { [key: string]: 
 export type Sent = null | boolean | number | bigint | string | Uint8Array | Sent[] | { [key: string]: Sent } | object;
 /** Field elements by the name of the public input: `0x` and 64 hex digits, big-endian. */
 export type PublicInputs = Record<string, string | string[]>;
-/** Public inputs to verify: each element is text, an integer or 32 big-endian bytes. */
-export type SentPublicInputs = Record<string, Sent>;
+/** Public inputs to verify: each element is text, an integer or 32 big-endian bytes. A list has all public signals. */
+export type SentPublicInputs = Record<string, Sent> | readonly Sent[];
+
+/** Proofs in the shape of snarkjs, for circuits that have a contract. */
+export interface Snarkjs {
+  /** Both values are the arguments of the contract's `verify`. */
+  fullProve(
+    input: Sent,
+    plugin: string,
+    options?: Parameters<Aureole["prove"]>[2],
+  ): Promise<{ proof: `0x${string}`; publicSignals: string[] }>;
+  /** Whether the proof is valid for a circuit's id, or for a plugin such as `withdraw@1.0.0`. */
+  verify(circuit: string | Circuit, publicSignals: readonly Sent[], proof: string): Promise<boolean>;
+}
 
 /** An event, as a webhook's receiver gets it. */
 export interface Event {
@@ -217,6 +229,8 @@ export class Aureole {
   events(task: string | Task, options?: Following): AsyncGenerator<TaskEvent, void, void>;
   /** The task when it has ended. Continues when the node restarts, and throws `TaskUnfinished` after `within`. */
   wait(task: string | Task, options?: Following): Promise<Task>;
+  /** `fullProve` and `verify` in the shape of snarkjs. */
+  get snarkjs(): Snarkjs;
   /** Submits a task and waits until it has ended. Throws `TaskFailed` if it has no proof. */
   prove(
     plugin: string,

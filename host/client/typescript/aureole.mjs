@@ -12,6 +12,7 @@ import { bytesOf, claim, elements, hex, idOf, known, only, pluginPath, quoted, t
 import { AureoleError, BadResponse, InvalidSignature, TaskFailed, TaskUnfinished } from "./src/errors.mjs";
 import { Following, hasEnded } from "./src/following.mjs";
 import { Http } from "./src/http.mjs";
+import { snarkjsOf } from "./src/snarkjs.mjs";
 
 export {
   AureoleError,
@@ -41,6 +42,10 @@ export class Aureole {
   constructor(url, options) {
     if (url?.constructor === Object && options === undefined) [url, options] = [undefined, url];
     this.#http = new Http(url, only(options, "key", "timeout", "retries", "plainHttp", "fetch"));
+  }
+
+  get snarkjs() {
+    return snarkjsOf(this);
   }
 
   // Plugins and circuits

@@ -568,7 +568,10 @@ export interface FileVerifyRequest {
    * elements of both in each value. An empty list is an error.
    */
   one_of?: Record<string, Elements[]>;
-  /** The values that some or all of the public inputs must have. */
+  /**
+   * The values that some or all of the public inputs must have. A list of all public signals may stand
+   * here too, alone or under the name `*`.
+   */
   public_inputs?: PublicInputs;
 }
 
@@ -859,7 +862,10 @@ export interface Problem {
 export interface ProofClaim {
   /** The proof in standard base64 with padding. */
   proof: string;
-  /** The public inputs by name, as a task shows them. */
+  /**
+   * The public inputs by name, as a task shows them. A task's `public_signals` may stand here too, alone
+   * or under the name `*`.
+   */
   public_inputs: PublicInputs;
 }
 
@@ -1034,6 +1040,11 @@ export interface Task {
    * in order.
    */
   public_inputs?: PublicInputs;
+  /**
+   * The same values as snarkjs lists them: in decimal, and in the order of the contract. Missing in
+   * lists, and for circuits without a contract.
+   */
+  public_signals?: string[];
   /** The proof's position in the log of proofs. */
   receipt?: TaskReceipt;
   /** Its current stage. */
@@ -1342,7 +1353,10 @@ export interface VerifyRequest {
   circuit: string;
   /** The proof in standard base64 with padding. */
   proof: string;
-  /** The public inputs by name, as a task shows them. */
+  /**
+   * The public inputs by name, as a task shows them. A task's `public_signals` may stand here too, alone
+   * or under the name `*`.
+   */
   public_inputs: PublicInputs;
 }
 

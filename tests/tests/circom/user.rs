@@ -1,6 +1,7 @@
 //! A user's folder and node.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
@@ -113,6 +114,44 @@ impl User {
     ) -> anyhow::Result<PathBuf> {
         let text = format!("pragma circom 2.1.5; {templates}\ncomponent main = Main();");
         Compiler::USUAL.compile(&self.write(&format!("{name}.circom"), text)?, options)
+    }
+
+    /// Puts the program `circom` into the folder.
+    pub(crate) fn install_circom(&self) -> anyhow::Result<()> {
+        let script = format!(
+            "#!/bin/sh\nexec node '{}' \"$@\"\n",
+            Compiler::USUAL.script()?.display()
+        );
+        Ok(fs::set_permissions(
+            self.write("circom", script)?,
+            fs::Permissions::from_mode(0o755),
+        )?)
+    }
+
+    /// Runs a script that has `aureole`, and the folder's own programs, on its PATH.
+    pub(crate) fn shell(&self, script: &str) -> anyhow::Result<CommandOutput> {
+        let aureole = cli::command(
+            &aureole_tests::params_dir()?,
+            self.node.as_ref().map(Node::url),
+            self.path(),
+        )?;
+        let programs = Path::new(aureole.get_program()).with_file_name("");
+        let mut shell = std::process::Command::new("/bin/sh");
+        shell.envs(
+            aureole
+                .get_envs()
+                .filter_map(|(name, value)| Some((name, value?))),
+        );
+        shell.env(
+            "PATH",
+            format!(
+                "{}:{}:{}",
+                self.path().display(),
+                programs.display(),
+                std::env::var("PATH")?
+            ),
+        );
+        cli::run(shell.current_dir(self.path()).args(["-euc", script]))
     }
 
     /// Builds a circuit of the corpus into `NAME.wasm`, beside its input `NAME.json`. Returns its `.r1cs` file.

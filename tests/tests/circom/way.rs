@@ -1,7 +1,6 @@
 //! The commands of `docs/circom.md`.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
 use aureole_circom_check::R1cs;
@@ -54,14 +53,7 @@ fn the_source_is_enough_where_circom_is_installed_and_gives_the_same_plugin() ->
         "My_Product.circom",
         "pragma circom 2.1.5; include \"product.circom\"; component main = Main();",
     )?;
-    let script = format!(
-        "#!/bin/sh\nexec node '{}' \"$@\"\n",
-        Compiler::USUAL.script()?.display()
-    );
-    fs::set_permissions(
-        user.write("circom", script)?,
-        fs::Permissions::from_mode(0o755),
-    )?;
+    user.install_circom()?;
     let mut by_hand = Command::new(user.path().join("circom"));
     by_hand.args("My_Product.circom --r1cs --wasm --sym -l library".split(' '));
     circom::succeed(by_hand.current_dir(user.path()))?;

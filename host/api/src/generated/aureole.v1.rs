@@ -2918,6 +2918,9 @@ pub struct Task {
     /// Where its proof was made: `gpu` or `cpu`.
     #[prost(string, optional, tag = "22")]
     pub device: ::core::option::Option<::prost::alloc::string::String>,
+    /// The public inputs as snarkjs lists them, if the circuit has a contract. To verify, pass them under the name `*`.
+    #[prost(string, repeated, tag = "23")]
+    pub public_signals: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// Nested message and enum types in `Task`.
 pub mod task {

@@ -63,7 +63,8 @@ pub struct VerifyBatchRequest {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ProofClaim {
-    /// The public inputs by name, as a task shows them.
+    /// The public inputs by name, as a task shows them. A task's `public_signals` may stand here too, alone or under the name `*`.
+    #[serde(deserialize_with = "super::proof::named_or_listed")]
     pub public_inputs: PublicInputs,
     /// The proof in standard base64 with padding.
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::BASE64)))]

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
+use serde::de::{MapAccess, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::Revocation;
 #[cfg(feature = "schema")]
@@ -63,7 +65,8 @@ pub struct VerifyRequest {
     /// Id of the circuit.
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::CIRCUIT)))]
     pub circuit: String,
-    /// The public inputs by name, as a task shows them.
+    /// The public inputs by name, as a task shows them. A task's `public_signals` may stand here too, alone or under the name `*`.
+    #[serde(deserialize_with = "named_or_listed")]
     pub public_inputs: PublicInputs,
     /// The proof in standard base64 with padding.
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::BASE64)))]
@@ -119,8 +122,12 @@ pub struct VerifyFileRequest {
     /// In place of those: a name under which the caller's tenant has published keys. Each of them counts unless it is revoked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key_name: Option<String>,
-    /// The values that some or all of the public inputs must have.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    /// The values that some or all of the public inputs must have. A list of all public signals may stand here too, alone or under the name `*`.
+    #[serde(
+        default,
+        deserialize_with = "named_or_listed",
+        skip_serializing_if = "BTreeMap::is_empty"
+    )]
     pub public_inputs: PublicInputs,
     /// By name, the values of which a public input must have one, such as recent roots. Each value has all rows of
     /// the public input, for one input of the proof. A name such as `root,last_index` takes the elements of both in
@@ -158,6 +165,32 @@ pub struct FileVerdict {
     /// The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to trust it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trusted_ceremony: Option<String>,
+}
+
+/// Reads public inputs by name, or the list of snarkjs as the one name `*`.
+pub(super) fn named_or_listed<'de, D: Deserializer<'de>>(
+    from: D,
+) -> Result<PublicInputs, D::Error> {
+    struct Either;
+
+    impl<'de> Visitor<'de> for Either {
+        type Value = PublicInputs;
+
+        fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+            f.write_str("public inputs by name, or a list of the public signals")
+        }
+
+        fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<PublicInputs, A::Error> {
+            PublicInputs::deserialize(MapAccessDeserializer::new(map))
+        }
+
+        fn visit_seq<A: SeqAccess<'de>>(self, list: A) -> Result<PublicInputs, A::Error> {
+            let signals = Vec::deserialize(SeqAccessDeserializer::new(list))?;
+            Ok([("*".to_owned(), Elements::Many(signals))].into())
+        }
+    }
+
+    from.deserialize_any(Either)
 }
 
 // === impl VerifyFileRequest ===

@@ -207,6 +207,10 @@ pub struct Task {
     /// inputs, in order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_inputs: Option<PublicInputs>,
+    /// The same values as snarkjs lists them: in decimal, and in the order of the contract. Missing in lists, and for
+    /// circuits without a contract.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub public_signals: Option<Vec<String>>,
     /// For a proof of several inputs: one entry for each input, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub together: Vec<ProvedInput>,

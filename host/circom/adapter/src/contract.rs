@@ -91,12 +91,17 @@ impl pieces::Guest for Plugin {
 impl names::Guest for Plugin {
     fn cell_names(_params: String, cells: Vec<(u32, u32)>) -> Result<Vec<String>, types::Error> {
         let tables = circom::tables();
-        let names = Names::of_cells(&tables.names.unpack(), &tables.layout, &cells);
+        let names: Names = tables.names.unpack();
+        let names = names.of_cells(&tables.layout, &cells);
         let inputs = tables.inputs.unpack();
         let inputs = std::collections::BTreeSet::from_iter(inputs.iter().map(|input| &*input.name));
         // The search for missing constraints knows an input's cell by a name that is a JSON pointer.
-        let as_pointer = |name: String| match name.split(['.', '[']).next() {
-            Some(signal) if inputs.contains(signal) => Input::pointer(&name),
+        let as_pointer = |(name, template): (String, Option<&String>)| match (
+            name.split(['.', '[']).next(),
+            template,
+        ) {
+            (Some(signal), _) if inputs.contains(signal) => Input::pointer(&name),
+            (_, Some(template)) => format!("{name} (template {template})"),
             _ => name,
         };
         Ok(names.into_iter().map(as_pointer).collect())

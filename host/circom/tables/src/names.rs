@@ -60,9 +60,13 @@ impl Names {
         }
     }
 
-    /// The name of the signal in each of these pairs of advice column and row, or an empty one.
+    /// The name of the signal in each of these pairs of advice column and row, or an empty one, with its template.
     #[must_use]
-    pub fn of_cells(&self, layout: &Layout, cells: &[(u32, u32)]) -> Vec<String> {
+    pub fn of_cells(
+        &self,
+        layout: &Layout,
+        cells: &[(u32, u32)],
+    ) -> Vec<(String, Option<&String>)> {
         let wires = layout.wires();
         let wire_of = |&(column, row): &(u32, u32)| {
             let row = wires.chunks(layout.width).nth(row as usize)?;
@@ -75,7 +79,11 @@ impl Names {
                 name.clone_into(place);
             }
         });
-        let name_of = |cell| wire_of(cell).map(|wire| names[&wire].clone());
+        let template_of = |wire: Wire| {
+            self.templates
+                .get(&self.entries.get(wire.checked_sub(1)? as usize)?.template)
+        };
+        let name_of = |cell| wire_of(cell).map(|wire| (names[&wire].clone(), template_of(wire)));
         cells
             .iter()
             .map(|cell| name_of(cell).unwrap_or_default())

@@ -69,6 +69,8 @@ pub struct Translated {
     pub module: Vec<u8>,
     /// The argument.
     pub certificate: Certificate,
+    /// The template with the most different sets of parameters, and their number.
+    pub commonest_template: Option<(String, usize)>,
 }
 
 /// The file that is refused, and why.
@@ -119,9 +121,15 @@ pub fn translate(sources: Sources<'_>, progress: &dyn Fn(&str)) -> Result<Transl
         dividers: circom.divider_names(),
     };
     let module = link::link(&circom, &tables.to_bytes()).map_err(Error::Module)?;
+    let mut instances = BTreeMap::new();
+    for template in signals.names.templates.values() {
+        *instances.entry(template).or_default() += 1;
+    }
+    let commonest = instances.into_iter().max_by_key(|(_, count)| *count);
     Ok(Translated {
         module,
         certificate,
+        commonest_template: commonest.map(|(name, count)| (name.clone(), count)),
     })
 }
 

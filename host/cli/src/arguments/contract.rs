@@ -32,6 +32,9 @@ pub(crate) struct Contract {
     /// File for the contract
     #[arg(short = 'o', long = "out", value_name = "FILE.sol", required_unless_present = "foundry", conflicts_with_all = ["foundry", "proof", "nullifier", "free"])]
     pub(crate) out: Option<PathBuf>,
+    /// Call the contract NAMEVerifier, so that the files of two circuits compile together
+    #[arg(long, value_name = "NAME", conflicts_with = "foundry")]
+    pub(crate) name: Option<String>,
     /// Write a Foundry project: the contract, an application, a deploy script and a test
     #[arg(long, value_name = "DIR")]
     pub(crate) foundry: Option<PathBuf>,

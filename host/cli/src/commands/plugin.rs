@@ -5,6 +5,7 @@ mod audit;
 pub(crate) mod build;
 pub(crate) mod check;
 mod checkout;
+mod circom_files;
 pub(crate) mod encode;
 pub(crate) mod examples;
 pub(crate) mod fuzz;

@@ -21,7 +21,7 @@ Bytes = Union[bytes, bytearray, memoryview]
 Reference = Union[str, Mapping[str, Any]]
 """An id, or the response that has it."""
 
-PublicInputs = Mapping[str, Any]
+PublicInputs = Union[Mapping[str, Any], Sequence[Any]]
 """Field elements by name, each as text, an integer or 32 big-endian bytes, alone or in a list."""
 
 # Deeper than any document that a node accepts, and well inside Python's recursion limit.

@@ -585,7 +585,8 @@ class FileVerifyRequest(_FileVerifyRequestRequired, total=False):
     all rows of the public input, for one input of the proof. A name such as `root,last_index` takes
     the elements of both in each value. An empty list is an error."""
     public_inputs: Mapping[str, Elements] | None
-    """The values that some or all of the public inputs must have."""
+    """The values that some or all of the public inputs must have. A list of all public signals may stand
+    here too, alone or under the name `*`."""
 
 
 class Gpu(Document):
@@ -1046,6 +1047,9 @@ class Task(Document):
     public_inputs: dict[str, Elements] | None
     """The public inputs by name. In a proof of several inputs, each name has the elements of all inputs,
     in order."""
+    public_signals: list[str]
+    """The same values as snarkjs lists them: in decimal, and in the order of the contract. Missing in
+    lists, and for circuits without a contract."""
     receipt: TaskReceipt | None
     """The proof's position in the log of proofs."""
     stage: Stage | None

@@ -160,7 +160,7 @@ test("the declarations have exactly the exports and the methods of the module", 
   const names = (text, pattern) => [...new Set(Array.from(text.matchAll(pattern), (match) => match[1]))].sort();
   assert.deepEqual(names(declared, /^export (?:class|function) (\w+)/gm), Object.keys(aureole).sort());
   const [methods] = /^export class Aureole \{.*?^\}/ms.exec(declared);
-  assert.deepEqual(names(methods, /^ {2}(\w+)\(/gm), Object.getOwnPropertyNames(Aureole.prototype).sort());
+  assert.deepEqual(names(methods, /^ {2}(?:get )?(\w+)\(/gm), Object.getOwnPropertyNames(Aureole.prototype).sort());
 });
 
 test("the package has every file that its module and its declarations import", () => {

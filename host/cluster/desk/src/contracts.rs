@@ -67,7 +67,7 @@ impl Handle<GetContract> for Desk {
 }
 
 impl Desk {
-    /// Adds the calldata to a task's proof, and marks a forgeable one, if its circuit has a contract.
+    /// Adds the calldata and the public signals to a task, and marks a forgeable one, if its circuit has a contract.
     pub(super) async fn add_for_ethereum(
         &self,
         task: &mut rest::Task,
@@ -100,6 +100,9 @@ impl Desk {
             flat.extend(element.0);
         }
         let calldata = aureole_worker_engine::together::calldata(&inputs, &flat, bytes);
+        task.public_signals = Some(aureole_proof_file::signals_of(
+            &calldata[..calldata.len() - bytes.len()],
+        ));
         proof.calldata = Some(format!("0x{}", hex::encode(calldata)));
         // A task that an older version archived has no mark yet.
         proof.forgeable = contract.forgeable;

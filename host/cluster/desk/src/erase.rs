@@ -122,6 +122,7 @@ pub(super) fn erase(task: &mut rest::Task, at: Millis) {
         .get_or_insert(rest::Timestamp::from_millis(at));
     task.labels.clear();
     task.public_inputs = None;
+    task.public_signals = None;
     task.together.clear();
     task.proof = None;
     // With its salt, anybody could test guesses of the public inputs against the log of proofs.

@@ -2,12 +2,13 @@
 //!
 //! The leader and the gateways both use this code, so their answers are the same.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use aureole_api::{Problem, ceremony, codes, rest};
 use aureole_coordinator::{Claim, Verdict};
 use aureole_ir::{Field, FieldElement};
-use aureole_proof_file::Compared;
+use aureole_proof_file::{ALL_SIGNALS, Compared};
 use aureole_verbs::{
     Expected, Statement, StatementField, Verb, VerifyFile, VerifyProof, VerifyProofs,
 };
@@ -41,7 +42,7 @@ impl Question for VerifyProof {
     }
 
     fn screen(&self, statement: &Statement) -> Result<Vec<Screened>, Problem> {
-        Ok(vec![screen(statement, &self.claim)?])
+        Ok(vec![screen_claim(statement, &self.claim)?])
     }
 
     fn answer(&self, statement: &Statement, found: Vec<Verdict>) -> Result<rest::Verdict, Problem> {
@@ -56,7 +57,7 @@ impl Question for VerifyProofs {
 
     fn screen(&self, statement: &Statement) -> Result<Vec<Screened>, Problem> {
         let each = self.claims.iter().enumerate().map(|(index, claim)| {
-            screen(statement, claim).map_err(|problem| {
+            screen_claim(statement, claim).map_err(|problem| {
                 let path = problem.path().unwrap_or_default().to_owned();
                 problem.at(format!("/proofs/{index}{path}"))
             })
@@ -80,8 +81,9 @@ impl Question for VerifyFile {
             let detail = format!("circuit {circuit} has another key: {key}");
             return Err(Problem::new(codes::proof::EXPECTED_KEY, detail).at("/key"));
         }
-        check_names(statement, &self.expected_inputs)?;
-        Ok(vec![screen_file(statement, self)])
+        let expected = by_name(statement, &self.expected_inputs)?;
+        check_names(statement, &expected)?;
+        Ok(vec![screen_file(statement, self, &expected)])
     }
 
     fn answer(&self, statement: &Statement, found: Vec<Verdict>) -> Result<Self::Answer, Problem> {
@@ -92,8 +94,9 @@ impl Question for VerifyFile {
         (answer.forgeable, answer.trusted_ceremony) = (verdict.forgeable, verdict.trusted_ceremony);
         answer.circuit = statement.circuit.to_string();
         answer.key_digest = statement.facts.key_digest.to_string();
+        let expected = by_name(statement, &self.expected_inputs)?;
         let compared = Compared {
-            exactly: self.expected_inputs.keys().map(String::as_str).collect(),
+            exactly: expected.keys().map(String::as_str).collect(),
             lists: self.lists.iter().map(String::as_str).collect(),
             ..Compared::default()
         };
@@ -114,7 +117,7 @@ impl Question for VerifyFile {
 }
 
 /// A file that does not fit the circuit is invalid. It is no error, because the caller did not write it.
-fn screen_file(statement: &Statement, file: &VerifyFile) -> Screened {
+fn screen_file(statement: &Statement, file: &VerifyFile, expected: &Inputs) -> Screened {
     let (named, key) = (file.file_key, statement.facts.key_digest);
     if named != key {
         return Err(format!(
@@ -127,8 +130,9 @@ fn screen_file(statement: &Statement, file: &VerifyFile) -> Screened {
             "the file's number of inputs is {named}, and the expected circuit proves {inputs}"
         ));
     }
-    let claim = screen(statement, &file.claim).map_err(|problem| problem.detail().to_owned())?;
-    for (name, values) in &file.expected_inputs {
+    let claim = screen(statement, &file.claim.public_inputs, &file.claim.proof)
+        .map_err(|problem| problem.detail().to_owned())?;
+    for (name, values) in expected {
         if file.claim.public_inputs.get(name) != Some(values) {
             return Err(format!(
                 "the public input `{name}` does not have the expected value"
@@ -138,15 +142,59 @@ fn screen_file(statement: &Statement, file: &VerifyFile) -> Screened {
     claim
 }
 
-fn screen(statement: &Statement, claim: &aureole_verbs::Claim) -> Result<Screened, Problem> {
-    let public_inputs = flat(statement, &claim.public_inputs)?;
-    let (found, expected) = (claim.proof.len(), statement.facts.proof_bytes as usize);
+fn screen_claim(statement: &Statement, claim: &aureole_verbs::Claim) -> Result<Screened, Problem> {
+    screen(
+        statement,
+        &*by_name(statement, &claim.public_inputs)?,
+        &claim.proof,
+    )
+}
+
+/// Gives each value of a list of all public signals its name.
+fn by_name<'a>(circuit: &Statement, given: &'a Inputs) -> Result<Cow<'a, Inputs>, Problem> {
+    let Some(signals) = given.get(ALL_SIGNALS) else {
+        return Ok(Cow::Borrowed(given));
+    };
+    let refuse = |detail: String| {
+        Err(Problem::new(codes::proof::PUBLIC_INPUTS_LENGTH, detail).at("/public_inputs"))
+    };
+    let mut inputs = Vec::from_iter(&circuit.public_inputs);
+    inputs.sort_by_key(|input| input.column);
+    let all = (0..circuit.inputs.unwrap_or(1)).flat_map(|_| &inputs);
+    let (found, wanted) = (
+        signals.len(),
+        all.clone().map(|input| input.rows as usize).sum::<usize>(),
+    );
+    if given.len() > 1 {
+        return refuse(
+            "the list of all public signals must stand alone: remove the names beside it"
+                .to_owned(),
+        );
+    }
+    if found != wanted {
+        return refuse(format!(
+            "the list has {found} public signals, and the circuit has {wanted}"
+        ));
+    }
+    let (mut named, mut signals) = (Inputs::new(), signals.iter());
+    for input in all {
+        named
+            .entry(input.name.clone())
+            .or_default()
+            .extend(signals.by_ref().take(input.rows as usize));
+    }
+    Ok(Cow::Owned(named))
+}
+
+fn screen(statement: &Statement, given: &Inputs, proof: &[u8]) -> Result<Screened, Problem> {
+    let public_inputs = flat(statement, given)?;
+    let (found, expected) = (proof.len(), statement.facts.proof_bytes as usize);
     if found != expected {
         return Ok(Err(format!(
             "the proof has {found} bytes; proofs of this circuit have exactly {expected}"
         )));
     }
-    let proof = claim.proof.clone();
+    let proof = proof.to_vec();
     Ok(Ok(Claim {
         key: statement.facts.key_digest,
         public_inputs,

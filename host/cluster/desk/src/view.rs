@@ -65,7 +65,21 @@ impl Desk {
         view.summary = text("summary");
         view.backend = text("backend");
         view.field = text("field");
-        view.default_circuit = facts.default_circuit.map(|circuit| circuit.to_string());
+        let deferred = self.deferred_params(record).await?.map(|params| {
+            CircuitId::of(
+                &record.component,
+                &Digest::of(params.to_string().as_bytes()),
+            )
+        });
+        let is_ready = |id: &CircuitId| {
+            self.coordinator.read(|state| {
+                state
+                    .circuit(id)
+                    .is_some_and(|it| matches!(it.state, CircuitState::Ready(_)))
+            })
+        };
+        let default_circuit = facts.default_circuit.or(deferred.filter(is_ready));
+        view.default_circuit = default_circuit.map(|circuit| circuit.to_string());
         view.public_inputs = public_input_names(&description);
         if schemas {
             let value = |key: &str| {
@@ -77,7 +91,12 @@ impl Desk {
             view.params_schema = value("params_schema");
             view.input_schema = value("input_schema");
             view.default_params = value("default_params");
-            view.lints = self.lints(facts.default_circuit).await?;
+            view.lints = self.lints(default_circuit).await?;
+            view.lints.extend(deferred.filter(|_| default_circuit.is_none()).map(|_| rest::Lint {
+                code: "lint.waits_for_ceremony".to_owned(),
+                item: "the default circuit".to_owned(),
+                detail: "the node lacked its ceremony's parameters. Once they are imported, its first use makes it".to_owned(),
+            }));
         }
         Ok(view)
     }
@@ -199,6 +218,7 @@ impl Desk {
             processor_ms: entry.processor_ms,
             device: device(record).map(str::to_owned),
             public_inputs: None,
+            public_signals: None,
             together: Vec::new(),
             proof: None,
             receipt: None,

@@ -410,6 +410,7 @@ fn delivery_view(
             Settlement::Delivered { status } => {
                 view.state = rest::DeliveryState::Delivered;
                 view.last_status = Some(*status);
+                view.last_attempt_at = view.ended_at;
             }
             Settlement::Dead { failure } => {
                 view.state = rest::DeliveryState::Dead;

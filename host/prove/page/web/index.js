@@ -40,6 +40,18 @@ export async function load(component, options) {
       return running.call(verb, json);
     });
   };
+  /** @type {Prover["calldata"]} */
+  const calldata = (file) =>
+    circuit.inTurn({}, async (running) => {
+      /** @type {{ key_digest: string, proof: string, public_inputs: PublicInput[] }} */
+      const { key_digest, proof, public_inputs } = JSON.parse(file);
+      if (key_digest !== (await running.keyed()).keyDigest) throw new TypeError("this proof file is of another circuit");
+      if (!["halo2-kzg", "kzg-bls12-381"].includes((await running.described()).backend)) {
+        throw new AureoleError({ code: "circuit.no_contract", message: "only a circuit with KZG and the Keccak transcript has a contract" });
+      }
+      const bytes = Uint8Array.from(atob(proof), (byte) => byte.charCodeAt(0));
+      return running.call("calldata", bytes, ...public_inputs.flatMap((it) => it.values));
+    });
   return {
     ...facts,
     get threads() {
@@ -47,20 +59,37 @@ export async function load(component, options) {
     },
     prove: (input, callOptions) => call("file", input, callOptions),
     check: (input, callOptions) => call("check", input, callOptions),
-    calldata: (file) =>
-      circuit.inTurn({}, async (running) => {
-        /** @type {{ key_digest: string, proof: string, public_inputs: PublicInput[] }} */
-        const { key_digest, proof, public_inputs } = JSON.parse(file);
-        if (key_digest !== (await running.keyed()).keyDigest) throw new TypeError("this proof file is of another circuit");
-        if (!["halo2-kzg", "kzg-bls12-381"].includes((await running.described()).backend)) {
-          throw new AureoleError({ code: "circuit.no_contract", message: "only a circuit with KZG and the Keccak transcript has a contract" });
-        }
-        const bytes = Uint8Array.from(atob(proof), (byte) => byte.charCodeAt(0));
-        return running.call("calldata", bytes, ...public_inputs.flatMap((it) => it.values));
-      }),
+    calldata,
+    async fullProve(input, callOptions) {
+      const file = await call("file", input, callOptions);
+      const digits = (await calldata(file)).slice(2);
+      /** @type {{ public_inputs: PublicInput[] }} */
+      const { public_inputs } = JSON.parse(file);
+      const end = 64 * public_inputs.flatMap((it) => it.values).length;
+      const words = digits.slice(0, end).match(/.{64}/g) ?? [];
+      return { proof: `0x${digits.slice(end)}`, publicSignals: words.map((word) => String(BigInt(`0x${word}`))) };
+    },
+    async verify(publicSignals, proof) {
+      if (!Array.isArray(publicSignals)) throw new TypeError("`publicSignals` must be the array that `fullProve` returns");
+      const words = Array.from(publicSignals, wordOf);
+      if (words.includes("") || typeof proof !== "string" || !/^0x([0-9a-f]{2})*$/i.test(proof)) return false;
+      return circuit.inTurn({}, async (running) => {
+        await running.keyed();
+        return running.call("verify", fromHex(words.join("")), fromHex(proof.slice(2)));
+      });
+    },
     close: () => circuit.close(),
   };
 }
+
+/** @type {(signal: unknown) => string} 64 hex digits, or none for anything but an exact integer of 256 bits. */
+function wordOf(signal) {
+  const isInteger = typeof signal === "string" ? /^(\d{1,78}|0x[0-9a-f]{1,64})$/i.test(signal) : typeof signal === "bigint" || Number.isSafeInteger(signal);
+  const number = isInteger ? BigInt(/** @type {string} */ (signal)) : -1n;
+  return number === BigInt.asUintN(256, number) ? number.toString(16).padStart(64, "0") : "";
+}
+
+const fromHex = (/** @type {string} */ digits) => Uint8Array.from(digits.match(/../g) ?? [], (byte) => Number.parseInt(byte, 16));
 
 /** @type {(component: Source, options: Options) => Plan} */
 function planOf(component, options) {

@@ -72,6 +72,10 @@ export interface Prover {
   check(input: Json, options?: CallOptions): Promise<PublicInput[]>;
   /** For Ethereum: the calldata of a file from `prove`, for the circuit's contract `Halo2Verifier`. */
   calldata(file: string): Promise<`0x${string}`>;
+  /** For Ethereum, in the shape of snarkjs: both values are the arguments of the contract's `verify`. */
+  fullProve(input: Json, options?: CallOptions): Promise<{ proof: `0x${string}`; publicSignals: string[] }>;
+  /** Whether such a proof is valid under this circuit's key. Compare the signals with the values that you expect. */
+  verify(publicSignals: readonly (string | number | bigint)[], proof: string): Promise<boolean>;
   /** Ends the workers and frees their memory. */
   close(): void;
 }

@@ -256,6 +256,7 @@
     },
     file: (/** @type {Part} */ json) => text(sandbox("file", ...key, ...verbs.prove(json))[0]),
     calldata: (/** @type {Part[]} */ ...parts) => `0x${text(sandbox("calldata", ...parts)[0])}`,
+    verify: (/** @type {Part[]} */ ...parts) => text(prover("verify", ...parts)[0]) === "true",
     /** The plugin `zkir` answers a question by its public inputs. */
     ask(/** @type {string} */ json) {
       input = [encode(json)];

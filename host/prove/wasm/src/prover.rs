@@ -79,9 +79,30 @@ impl<K: Keys> Prover<K> {
                 Ok(vec![first.public_inputs])
             }
             ([b"prove"], Some(circuit), Some(keys)) => prove(circuit, keys),
+            ([b"verify", signals, proof], Some(circuit), Some(keys)) => {
+                let inputs = public_inputs_of(circuit, signals);
+                let is_valid = inputs.is_some_and(|inputs| keys.verifies(circuit, &inputs, proof));
+                Ok(vec![is_valid.to_string().into()])
+            }
             _ => Err(Problem::protocol()),
         }
     }
+}
+
+/// The public inputs for the words that a contract's calldata begins with, if their number is right.
+fn public_inputs_of(circuit: &CheckedCircuit, signals: &[u8]) -> Option<Vec<u8>> {
+    let inputs = circuit.circuit().public_inputs.iter();
+    let columns = Vec::from_iter(
+        inputs.flat_map(|input| std::iter::repeat_n(input.column, input.rows as usize)),
+    );
+    let mut places = Vec::from_iter(0..columns.len());
+    places.sort_by_key(|place| columns[*place]);
+    let mut flat = vec![[0; 32]; places.len()];
+    for (place, word) in places.into_iter().zip(signals.as_chunks().0) {
+        flat[place] = *word;
+        flat[place].reverse();
+    }
+    (signals.len() == 32 * flat.len()).then(|| flat.into_flattened())
 }
 
 /// Checks a circuit, and refuses one that is too large for a browser before any work is spent on it.

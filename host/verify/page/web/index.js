@@ -95,9 +95,9 @@ export function selfVerifyingPage(page, file) {
  * A misspelt option would switch a check off, so it is an error.
  * @param {Omit<Options, "signal" | "published" | "keyFile" | "maxWork" | "filesUrl">} options
  */
-function recipientOf({ key, keys, expect = {}, oneOf = {}, ceremonies, logKeys, ...other }) {
+function recipientOf({ key, keys, expect = {}, publicSignals, oneOf = {}, ceremonies, logKeys, ...other }) {
   const [unknown] = Object.keys(other);
-  if (unknown) throw new TypeError(`unknown option \`${unknown}\`: use key, keys, keyFile, expect, oneOf, published, ceremonies, logKeys, maxWork, filesUrl or signal`);
+  if (unknown) throw new TypeError(`unknown option \`${unknown}\`: use key, keys, keyFile, expect, publicSignals, oneOf, published, ceremonies, logKeys, maxWork, filesUrl or signal`);
   if (Object.prototype.toString.call(expect) !== "[object Object]") {
     throw new TypeError("`expect` must be an object, such as { lo: 18 }");
   }
@@ -108,6 +108,10 @@ function recipientOf({ key, keys, expect = {}, oneOf = {}, ceremonies, logKeys, 
   // A list that failed to load must not fall back to the first-party keys.
   if (keys !== undefined && !Array.isArray(keys)) throw new TypeError("`keys` must be an array of digests");
   const expected = Object.entries(expect).map(([name, value]) => ({ name, value: written(value, `expect.${name}`) }));
+  if (publicSignals !== undefined) {
+    if (!Array.isArray(publicSignals)) throw new TypeError("`publicSignals` must be an array, as snarkjs has it");
+    expected.push({ name: "*", value: written(publicSignals, "publicSignals") });
+  }
   const lists = Object.entries(oneOf).map(([name, values]) => {
     if (!Array.isArray(values)) throw new TypeError(`\`oneOf.${name}\` must be an array of the values to accept`);
     return { name, values: Array.from(values, (value, index) => written(value, `oneOf.${name}[${index}]`)) };

@@ -12,6 +12,8 @@ export interface Options {
   keyFile?: ProofFile | ProofFile[];
   /** Values that the public inputs must have, by name. An array is the rows of one value. Amounts are in whole units, as a verdict shows them. */
   expect?: Record<string, Value | Value[]>;
+  /** All values that one input must have, as snarkjs lists them. */
+  publicSignals?: readonly Value[];
   /** By name, the values of which a public input must have one, such as recent roots. Each is written as in `expect`. A name such as `"root,last_index"` takes pairs. An empty list is an error. */
   oneOf?: Record<string, readonly (Value | Value[])[]>;
   /** A list's `published.json` or a `ballot.json`, in the same forms as a proof file. Other files of a group need `expect.scope`. */

@@ -19,4 +19,6 @@ pub use error::Error;
 pub use file::{FORMAT, ProofFile, PublicInput, Revocation};
 pub use key_file::{KEY_FORMAT, KeyFile};
 pub use presentation::{Presentation, Reading};
-pub use signals::{public_input_named, public_name, signal_summary};
+pub use signals::{
+    ALL_SIGNALS, public_input_named, public_name, signal_in_hex, signal_summary, signals_of,
+};

@@ -186,7 +186,12 @@ impl Case<'_> {
 
         let changed = opened.err().map(|it| Reason::new(ReasonCode::Proof, it));
         let (expect, one_of) = recipient.in_names_of(has_input);
-        let compared = match fault.or(changed).or_else(|| revocation(file)) {
+        let (expect, misfit) = match Expectation::by_name(expect, &circuit.circuit().public_inputs)
+        {
+            Ok(expect) => (expect, None),
+            Err(why) => (Vec::new(), Some(Reason::new(ReasonCode::Expectation, why))),
+        };
+        let compared = match fault.or(changed).or_else(|| revocation(file)).or(misfit) {
             Some(reason) => Err(reason),
             None => compare(&proof, &expect, &one_of, options)?,
         };

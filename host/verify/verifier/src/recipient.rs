@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
-use aureole_proof_file::{KeyFile, Presentation, public_input_named};
+use aureole_proof_file::{ALL_SIGNALS, KeyFile, Presentation, public_input_named, signal_in_hex};
 use aureole_receipts::Digest;
 use serde::{Deserialize, Serialize};
 
@@ -49,7 +49,7 @@ pub struct Options {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Expectation {
-    /// The public input's name.
+    /// The public input's name, or `*` for all public signals as snarkjs lists them.
     pub name: String,
     /// The value as a verdict shows it or as a list writes it, or its element with `0x`.
     /// Commas separate the elements of a list.
@@ -181,6 +181,39 @@ impl FromStr for OneOf {
         let values = value.split('|').map(|value| value.trim().to_owned());
         let values = values.collect();
         Ok(Self { name, values })
+    }
+}
+
+impl Expectation {
+    /// Replaces each list of all public signals by an expectation for each name.
+    pub(crate) fn by_name(
+        all: Vec<Self>,
+        inputs: &[aureole_ir::PublicInput],
+    ) -> Result<Vec<Self>, String> {
+        let (lists, mut named): (Vec<_>, Vec<_>) =
+            all.into_iter().partition(|it| it.name == ALL_SIGNALS);
+        let mut inputs = Vec::from_iter(inputs);
+        inputs.sort_by_key(|input| input.column);
+        let wanted: usize = inputs.iter().map(|input| input.rows as usize).sum();
+        for list in lists {
+            let signals = list
+                .value
+                .split(',')
+                .map(str::trim)
+                .filter(|it| !it.is_empty());
+            let mut signals = Vec::from_iter(signals.map(signal_in_hex)).into_iter();
+            if signals.len() != wanted {
+                return Err(format!(
+                    "you expected {} public signals, and an input of this circuit has {wanted}",
+                    signals.len()
+                ));
+            }
+            named.extend(inputs.iter().map(|input| Self {
+                name: input.name.clone(),
+                value: Vec::from_iter(signals.by_ref().take(input.rows as usize)).join(", "),
+            }));
+        }
+        Ok(named)
     }
 }
 

@@ -40,6 +40,7 @@ pub(super) async fn run(context: &Context, options: &Contract) -> anyhow::Result
     if let Some(folder) = &options.foundry {
         foundry::check_folder(folder)?;
     }
+    let verifier = verifier_name(options.name.as_deref())?;
     let mut made = match options.source.is_local() && !options.on_node {
         true => local(context, options).await?,
         false => of_node(context, options).await?,
@@ -58,7 +59,8 @@ pub(super) async fn run(context: &Context, options: &Contract) -> anyhow::Result
             folder.join(foundry::VERIFIER)
         }
         (None, Some(file)) => {
-            fs::write(file, &made.contract.solidity)
+            // Each name that the file declares ends in this word.
+            fs::write(file, made.contract.solidity.replace("Verifier", &verifier))
                 .with_context(|| format!("could not write {}", file.display()))?;
             file.clone()
         }
@@ -96,6 +98,25 @@ async fn project<'a>(
     })
 }
 
+/// The word in place of `Verifier`.
+fn verifier_name(given: Option<&str>) -> anyhow::Result<String> {
+    let Some(given) = given else {
+        return Ok("Verifier".to_owned());
+    };
+    let is_name = given.starts_with(|it: char| it.is_ascii_alphabetic())
+        && given
+            .chars()
+            .all(|it| it.is_ascii_alphanumeric() || it == '_');
+    anyhow::ensure!(
+        is_name,
+        "--name must begin with a letter, and have only letters, digits and _, such as Withdraw"
+    );
+    Ok(format!(
+        "{}Verifier",
+        given.strip_suffix("Verifier").unwrap_or(given)
+    ))
+}
+
 /// The name of the contract with functions.
 fn name(contract: &rest::Contract) -> &'static str {
     match contract.cost.forgeable {
@@ -128,6 +149,7 @@ fn report(
     checks: Option<&foundry::Checks>,
 ) -> anyhow::Result<()> {
     let (contract, cost) = (&made.contract, &made.contract.cost);
+    let called = name(contract).replace("Verifier", &verifier_name(options.name.as_deref())?);
     let inputs = made
         .inputs
         .iter()
@@ -171,8 +193,7 @@ fn report(
             "compile   with solc {solc} or later, and your project's settings"
         ));
         print::line(format_args!(
-            "call      {}.verify(publicInputs, proof)",
-            name(contract)
+            "call      {called}.verify(publicInputs, proof)"
         ));
         if let Some(checks) = checks {
             let list = |names: &[String]| {

@@ -2,6 +2,8 @@
 
 #[cfg(feature = "evm")]
 mod circom;
+#[cfg(feature = "evm")]
+mod circomkit;
 
 use std::path::{Path, PathBuf};
 
@@ -24,7 +26,7 @@ use crate::print;
 /// ignored. A ported crate keeps the locked versions, patches, features and settings of its own workspace.
 #[derive(Debug, Args)]
 pub(crate) struct Build {
-    /// Folder of the plugin's crate, or circom's FILE.r1cs, or FILE.circom if circom is installed
+    /// Folder of the plugin's crate or of a circomkit project, or circom's FILE.r1cs, or FILE.circom if circom is installed
     #[arg(value_name = "PATH", default_value = ".")]
     path: PathBuf,
     /// Write the component here [default: in the crate's target folder, or FILE.wasm in the current folder]
@@ -44,9 +46,12 @@ pub(crate) struct Build {
 }
 
 /// What only a circuit from circom takes.
-#[derive(Debug, Default, PartialEq, Eq, Args)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Args)]
 #[command(next_help_heading = "For circom")]
 struct Circom {
+    /// The circuit of a circomkit project, by its name in circuits.json
+    #[arg(long, value_name = "NAME")]
+    circuit: Option<String>,
     /// Folder in which circom looks for included files; may be repeated
     #[arg(short = 'l', long = "library", value_name = "DIR")]
     libraries: Vec<PathBuf>,
@@ -79,7 +84,18 @@ struct Circom {
 /// Builds and says what came of it.
 pub(super) async fn run(context: &Context, options: &Build) -> anyhow::Result<()> {
     let ending = options.path.extension().unwrap_or_default();
-    let (component, path) = if (ending == "r1cs" || ending == "circom") && !options.path.is_dir() {
+    let is_file = !options.path.is_dir();
+    ensure!(
+        !(ending == "zkey" && is_file),
+        "{} is a key of snarkjs, which Aureole does not need: give the circuit's .r1cs file, beside the .sym file and \
+         the _js folder that `circom --r1cs --wasm --sym` writes",
+        options.path.display()
+    );
+    let has = |file: &str| options.path.join(file).is_file();
+    let is_circomkit = (has("circuits.json") || has("circomkit.json"))
+        && (options.circom.circuit.is_some() || !has("Cargo.toml"));
+    let (component, path) = if is_circomkit || ((ending == "r1cs" || ending == "circom") && is_file)
+    {
         from_circom(context, options).await?
     } else {
         from_crate(options)?
@@ -89,13 +105,17 @@ pub(super) async fn run(context: &Context, options: &Build) -> anyhow::Result<()
 
 #[cfg(feature = "evm")]
 async fn from_circom(context: &Context, options: &Build) -> anyhow::Result<(Component, PathBuf)> {
-    circom::build(
-        context,
-        &options.path,
-        &options.circom,
-        options.out.as_deref(),
-    )
-    .await
+    let (given, out) = (&options.circom, options.out.as_deref());
+    if !options.path.is_dir() {
+        ensure!(
+            given.circuit.is_none(),
+            "--circuit is for the folder of a circomkit project"
+        );
+        return circom::build(context, &options.path, given, out).await;
+    }
+    let folder = tempfile::tempdir().context("could not create a temporary folder")?;
+    let (file, options) = circomkit::circuit(&options.path, given, folder.path())?;
+    circom::build(context, &file, &options, out).await
 }
 
 #[cfg(not(feature = "evm"))]
@@ -109,7 +129,7 @@ async fn from_circom(_: &Context, _: &Build) -> anyhow::Result<(Component, PathB
 fn from_crate(options: &Build) -> anyhow::Result<(Component, PathBuf)> {
     ensure!(
         options.circom == Circom::default(),
-        "-l, --name, --version, --witness, --sym, --prime, --public-name, --compare and --receipts are for a .r1cs or .circom file, and {} is neither",
+        "-l, --circuit, --name, --version, --witness, --sym, --prime, --public-name, --compare and --receipts are for a .r1cs or .circom file, and {} is neither",
         options.path.display()
     );
     let locked = if options.locked {

@@ -12,6 +12,7 @@ use aureole_api::{
 };
 use aureole_ir::{NotationError, parse_element};
 use aureole_ledger::CircuitId;
+use aureole_proof_file::{ALL_SIGNALS, signal_in_hex};
 use aureole_verbs::{Claim, GetProofFile, VerifyProof, VerifyProofs};
 use axum::{
     Json,
@@ -197,7 +198,11 @@ fn elements(
     let each = given.iter().map(|(name, elements)| {
         let texts = elements.texts().iter().enumerate();
         let parsed = texts.map(|(index, text)| {
-            element(text).map_err(|error| {
+            let parsed = match name == ALL_SIGNALS {
+                true => element(&signal_in_hex(text)),
+                false => element(text),
+            };
+            parsed.map_err(|error| {
                 let name = name.replace('~', "~0").replace('/', "~1");
                 Problem::new(proof::PUBLIC_INPUTS_ENCODING, error.to_string())
                     .at(format!("{pointer}/public_inputs/{name}/{index}"))

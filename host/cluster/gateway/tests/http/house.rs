@@ -265,6 +265,7 @@ pub(crate) fn task(id: &str) -> Task {
         timings_ms: None,
         processor_ms: None,
         device: None,
+        public_signals: None,
         public_inputs: None,
         together: Vec::new(),
         proof: None,

@@ -103,7 +103,7 @@ async fn a_public_input_in_another_form_is_refused() {
     }
     for wrong in [
         json!({"root": 7}),
-        json!([good]),
+        json!([7]),
         json!({"root": null}),
         json!("x"),
     ] {

@@ -26,6 +26,9 @@ use crate::{print, progress};
 /// A circuit with fewer constraints has a short proof with any optimisation.
 const HINT_FROM_CONSTRAINTS: u32 = 1000;
 
+/// A template with so many instances has a fifth of the 10,000 functions that a plugin may have.
+const INSTANCES_BLAMED: usize = 1000;
+
 /// How much older than the R1CS another file of its compilation may be.
 const SAME_COMPILATION: Duration = Duration::from_secs(5);
 
@@ -88,6 +91,7 @@ async fn checked_component(
     let Translated {
         module,
         certificate,
+        commonest_template,
     } = translate(files, options, &r1cs, name, version, spinner)?;
     let component = Component {
         version: version.to_owned(),
@@ -102,7 +106,15 @@ async fn checked_component(
             problem.detail
         )
     };
-    host.scan().map_err(too_large)?;
+    host.scan().map_err(|problem| match commonest_template {
+        Some((template, count)) if count >= INSTANCES_BLAMED => anyhow!(
+            "a node would refuse this circuit: {}. The template {} has {count} different sets of parameters, and circom \
+             writes code for each: pass the parameter that varies as an input signal",
+            problem.detail,
+            print::foreign(template)
+        ),
+        _ => too_large(problem),
+    })?;
     host.compile().await.map_err(too_large)?;
     let described = host.describe().await;
     let described =
@@ -205,7 +217,7 @@ fn translate(
 }
 
 /// circom writes the R1CS first, and a copy or a checkout writes all files within moments.
-fn is_much_older(file: &Path, r1cs: &Path) -> io::Result<bool> {
+pub(super) fn is_much_older(file: &Path, r1cs: &Path) -> io::Result<bool> {
     let (own, r1cs) = (
         fs::metadata(file)?.modified()?,
         fs::metadata(r1cs)?.modified()?,
