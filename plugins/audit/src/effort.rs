@@ -1,6 +1,6 @@
 //! The time limit and the progress of a search.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 /// The time limit of a search, and its progress for other threads.
@@ -10,6 +10,9 @@ pub struct Effort {
     until: Option<Instant>,
     all: AtomicU64,
     done: AtomicU64,
+    /// The solver's limits of steps and conflicts are multiplied by this.
+    scale: AtomicU64,
+    has_met_limit: AtomicBool,
 }
 
 // === impl Effort ===
@@ -22,6 +25,8 @@ impl Effort {
             until: None,
             all: AtomicU64::new(0),
             done: AtomicU64::new(0),
+            scale: AtomicU64::new(1),
+            has_met_limit: AtomicBool::new(false),
         }
     }
 
@@ -48,6 +53,23 @@ impl Effort {
             .until
             .map(|it| it.saturating_duration_since(Instant::now()));
         left.map_or_else(Self::unbounded, |left| Self::within(left / 2))
+    }
+
+    pub(crate) fn scale(&self) -> u64 {
+        self.scale.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn note_limit(&self) {
+        self.has_met_limit.store(true, Ordering::Relaxed);
+    }
+
+    /// Raises the solver's limits, if it has met one and time is left. All earlier rounds together take a third of the next.
+    pub(crate) fn raise_limits(&self) -> bool {
+        self.scale
+            .store(self.scale().saturating_mul(4), Ordering::Relaxed);
+        self.has_met_limit.swap(false, Ordering::Relaxed)
+            && self.until.is_some()
+            && self.check(0).is_ok()
     }
 
     pub(crate) fn begin(&self, values: usize) {

@@ -6,11 +6,13 @@
 //!   numbers      witnesses     the input                     put into words
 //! ```
 
+mod asserted;
 mod borders;
 mod changes;
 mod collisions;
 mod counterexample;
 mod document;
+mod harmless;
 mod holders;
 mod natural;
 mod parts;
@@ -121,10 +123,14 @@ pub struct Forge<'a> {
     pub examples: &'a [Example],
     /// For JSON pointers into the input, the names of the cells or public inputs that hold that part.
     pub input_cells: &'a [(String, Vec<String>)],
+    /// The column and the row of advice cells whose values the plugin checks, so that a prover must have no choice there.
+    pub asserted: &'a [(u32, u32)],
     /// Whether findings have their cells' values, which are private.
     pub reveal: bool,
     /// The time for each example. Without it only the solver's limit of steps ends the search.
     pub time: Option<Duration>,
+    /// Whether a question that the solver gives up is asked again with more steps, until that time is over.
+    pub persists: bool,
 }
 
 /// What all examples of one circuit share.
@@ -183,8 +189,10 @@ impl<'a> Forge<'a> {
             params,
             examples,
             input_cells: &[],
+            asserted: &[],
             reveal: false,
             time: None,
+            persists: false,
         }
     }
 
@@ -378,6 +386,19 @@ impl<'a, F: Field> Context<'a, F> {
         if let Ok(()) | Err(Undecided::Open(_) | Undecided::Steps) = asked {
             let further = self.ask_further(example, &mut survey, &holders, plugin, effort, report);
             asked = further.and(asked);
+        }
+        let is_open = |asked: &Result<(), Undecided>, report: &Report| {
+            matches!(asked, Err(Undecided::Open(_) | Undecided::Steps))
+                && report.findings.iter().all(|it| it.forgery.is_none())
+        };
+        while self.forge.persists && is_open(&asked, report) && effort.raise_limits() {
+            asked = match self.ask_again(example, &survey, &holders, effort, report) {
+                Ok(Some(_)) => Ok(()),
+                // Each question was asked, so the end of the time leaves the search finished.
+                _ => Err(Undecided::Open(
+                    "a second result was neither found nor ruled out in the time",
+                )),
+            };
         }
         survey.trials = Vec::new();
         known.push((survey, holders));

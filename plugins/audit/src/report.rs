@@ -24,6 +24,11 @@ pub struct Report {
     /// Whether the solver was asked for a forged proof before the time was over.
     #[cfg_attr(feature = "findings", serde(skip))]
     pub has_asked: bool,
+    /// Whether the solver gave up a question.
+    pub undecided: bool,
+    /// The number of good examples for which the solver has ruled out a second result.
+    #[cfg_attr(feature = "findings", serde(skip))]
+    pub with_one_result: usize,
     /// The suspected mistakes.
     pub findings: Vec<Finding>,
     /// Remarks that are true of many correct circuits.
@@ -44,7 +49,8 @@ pub struct Report {
 #[non_exhaustive]
 pub struct Finding {
     /// `gate_off`, `apart`, `untied`, `small`, `unbound`, `free`, `together`, `unread`, `second_result`, `refused_input`,
-    /// `negative_input`, `collision`, `unused_check`, `impossible`, `more_free_cells`, `not_searched`, or a lint's code.
+    /// `unchecked_value`, `negative_input`, `collision`, `unused_check`, `impossible`, `more_free_cells`, `not_searched`,
+    /// or a lint's code.
     pub rule: &'static str,
     /// The region's name without its namespaces, and with `#` for each number. For a lint, the item that it is about.
     /// For `refused_input`, the field of the input. For `not_searched`, the cause.
@@ -90,6 +96,9 @@ pub struct FoundCell {
     pub offset: Option<u32>,
     /// The author's name for the cell.
     pub name: Option<String>,
+    /// Its place in the author's words, which a report shows in place of the region, the column and the row.
+    #[cfg_attr(feature = "findings", serde(skip_serializing_if = "Option::is_none"))]
+    pub source: Option<String>,
     /// The value in hexadecimal, if the search was told to reveal values.
     #[cfg_attr(feature = "findings", serde(skip_serializing_if = "Option::is_none"))]
     pub value: Option<String>,
@@ -295,6 +304,8 @@ impl Report {
     pub fn merge(&mut self, other: Self) {
         self.finished &= other.finished;
         self.has_asked |= other.has_asked;
+        self.undecided |= other.undecided;
+        self.with_one_result += other.with_one_result;
         self.judgements.extend(other.judgements);
         // An open finding must not hide behind one that is accepted for other parameters.
         let weight = |it: &Finding| (it.accepted.is_none(), it.count, it.forgery.is_some());
@@ -382,14 +393,18 @@ impl fmt::Display for Finding {
         {
             let parts = [
                 cell.name.as_ref().map(|it| format!("`{it}`")),
-                cell.region
-                    .as_ref()
-                    .zip(cell.offset)
-                    .map(|(name, offset)| format!("region '{name}', offset {offset}")),
-                Some(format!(
-                    "{} column {}, row {}",
-                    cell.kind, cell.column, cell.row
-                )),
+                Some(cell.source.clone().unwrap_or_else(|| {
+                    let region = cell.region.as_ref().zip(cell.offset);
+                    let region =
+                        region.map(|(name, offset)| format!("region '{name}', offset {offset}, "));
+                    format!(
+                        "{}{} column {}, row {}",
+                        region.unwrap_or_default(),
+                        cell.kind,
+                        cell.column,
+                        cell.row
+                    )
+                })),
                 cell.value.as_ref().map(|it| format!("value {it}")),
             ];
             line(

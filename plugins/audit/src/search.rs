@@ -337,6 +337,7 @@ impl<'a> Search<'a> {
             )
         };
         FoundCell {
+            source: None,
             kind: ["advice", "fixed", "instance"][cell.0.kind as usize],
             column: cell.0.index,
             row: cell.1,

@@ -10,6 +10,7 @@ mod equations;
 mod lemmas;
 mod lookups;
 mod model;
+mod operands;
 mod polynomial;
 mod schedule;
 mod sums;
@@ -119,7 +120,8 @@ impl<'a, F: Field> Solver<'a, F> {
         if !self.trail.is_empty() {
             self.undo(0);
         }
-        self.steps_left = STEPS_BASE + STEPS_FOR_EACH_TERM * self.model.size as u64;
+        let steps = STEPS_BASE + STEPS_FOR_EACH_TERM * self.model.size as u64;
+        self.steps_left = steps.saturating_mul(self.effort.scale());
     }
 
     /// Holds values and derives their consequences. After a conflict it returns false, and holds none of them.
@@ -198,7 +200,10 @@ impl<'a, F: Field> Solver<'a, F> {
         self.steps_left = before.saturating_sub(steps as u64);
         let is_due = before / STEPS_BETWEEN_CLOCKS != self.steps_left / STEPS_BETWEEN_CLOCKS;
         match self.steps_left == 0 || (is_due && self.effort.check(0).is_err()) {
-            true => Err(Halt::Limit),
+            true => {
+                self.effort.note_limit();
+                Err(Halt::Limit)
+            }
             false => Ok(()),
         }
     }
@@ -245,7 +250,7 @@ impl<'a, F: Field> Solver<'a, F> {
     }
 
     /// All values of a variable, if there are at most so many.
-    fn values(&self, variable: usize, most: usize) -> Option<Vec<F>> {
+    pub(crate) fn values(&self, variable: usize, most: usize) -> Option<Vec<F>> {
         let domain = &self.domains[variable];
         if let Some(values) = &domain.listed {
             return (values.len() <= most).then(|| values.to_vec());

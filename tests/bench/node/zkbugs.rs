@@ -13,6 +13,8 @@ use aureole_tests::circom::{self, Compiler};
 use aureole_tests::cli::{self, CommandOutput};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use tempfile::TempDir;
+use walkdir::WalkDir;
 
 /// circom 2.2 refuses unused templates in some of the circuits.
 const COMPILER: Compiler = Compiler {
@@ -38,8 +40,18 @@ struct Bug {
     circom: Option<&'static str>,
     /// Words that a finding has if it is this bug. `None` if only a specification could show the bug.
     finding: Option<Vec<String>>,
+    /// For a bug that the search misses by itself, if one statement can say what was meant.
+    property: Option<Property>,
     /// An ordinary input, or the name of a file of the folder that has one.
     input: Value,
+}
+
+#[derive(Deserialize)]
+struct Property {
+    /// circom for the end of the main template.
+    statement: String,
+    /// Words that a finding has if it is about this statement.
+    finding: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,13 +69,24 @@ fn main() -> anyhow::Result<()> {
     let bugs: Vec<Bug> = serde_json::from_str(include_str!("zkbugs.json"))?;
     let folder = tempfile::tempdir()?;
     circom::own_ceremony(folder.path(), K)?;
-    let mut outcomes = Vec::new();
+    let (mut outcomes, mut stated) = (Vec::new(), Vec::new());
     for (number, bug) in (1..).zip(&bugs) {
         if only.is_empty() || only.contains(&format!("{number}")) {
             eprintln!("{number}: {}", bug.folder.display());
-            let outcome = bug.search(&checkout, folder.path())?;
+            let circuits = checkout.join("dataset/circom").join(&bug.folder);
+            let circuits = circuits.join("circuits");
+            let outcome = match &bug.finding {
+                Some(words) => bug.search(&circuits, words, folder.path())?,
+                None => Outcome::Missed,
+            };
             eprintln!("{number}: {outcome:?}");
             outcomes.push((number, outcome));
+            if let Some(property) = &bug.property {
+                let copy = property.added_to(&circuits)?;
+                let outcome = bug.search(copy.path(), &property.finding, folder.path())?;
+                eprintln!("{number}, with a property: {outcome:?}");
+                stated.push((number, outcome));
+            }
         }
     }
     println!("| real bugs | found | with a forged proof | missed |\n|---|---|---|---|");
@@ -71,17 +94,23 @@ fn main() -> anyhow::Result<()> {
         let good = outcomes.iter().filter(|(_, outcome)| *outcome >= least);
         good.count()
     };
-    for (title, rest) in [("odd numbers, used for tuning", 1), ("even numbers", 0)] {
-        let mut half = outcomes.clone();
-        half.retain(|(number, _)| number % 2 == rest);
-        let missed = half
+    let (odd, even): (Vec<_>, Vec<_>) = outcomes.iter().partition(|(number, _)| number % 2 == 1);
+    for (title, group) in [
+        ("odd numbers, used for tuning", odd),
+        ("even numbers", even),
+        (
+            "missed ones again, with an `assert` by an author who knows the bug",
+            stated,
+        ),
+    ] {
+        let missed = group
             .iter()
             .filter(|(_, outcome)| *outcome == Outcome::Missed);
         println!(
             "| {title} | {}/{} | {} | {} |",
-            at_least(&half, Outcome::Found),
-            half.len(),
-            at_least(&half, Outcome::Forged),
+            at_least(&group, Outcome::Found),
+            group.len(),
+            at_least(&group, Outcome::Forged),
             Vec::from_iter(missed.map(|(number, _)| number.to_string())).join(", ")
         );
     }
@@ -100,12 +129,36 @@ fn aureole(folder: &Path, arguments: &[&str]) -> anyhow::Result<CommandOutput> {
     cli::aureole_with(&folder.join("params"), None, folder, arguments)
 }
 
+impl Property {
+    /// A copy of the sources that has the statement. It lies beside them, where their includes still lead somewhere.
+    fn added_to(&self, circuits: &Path) -> anyhow::Result<TempDir> {
+        let main = fs::read_to_string(circuits.join("circuit.circom"))?;
+        let (_, main) = main.rsplit_once('=').context("no main component")?;
+        let (name, _) = main.trim().split_once('(').context("no main template")?;
+        let copy = tempfile::tempdir_in(circuits.with_file_name(""))?;
+        for entry in WalkDir::new(circuits).min_depth(1) {
+            let entry = entry?;
+            let target = copy.path().join(entry.path().strip_prefix(circuits)?);
+            if entry.file_type().is_dir() {
+                fs::create_dir(target)?;
+                continue;
+            }
+            let mut text = fs::read_to_string(entry.path())?;
+            if let Some(start) = text.find(&format!("template {name}(")) {
+                let length = text[start..]
+                    .find("\n}")
+                    .context("no end of the template")?;
+                text.insert_str(start + length, &format!("\n{}", self.statement));
+            }
+            fs::write(target, text)?;
+        }
+        Ok(copy)
+    }
+}
+
 impl Bug {
-    fn search(&self, checkout: &Path, folder: &Path) -> anyhow::Result<Outcome> {
-        let Some(words) = &self.finding else {
-            return Ok(Outcome::Missed);
-        };
-        self.build(&checkout.join("dataset/circom").join(&self.folder), folder)?;
+    fn search(&self, circuits: &Path, words: &[String], folder: &Path) -> anyhow::Result<Outcome> {
+        self.build(circuits, folder)?;
         let fuzz =
             "plugin fuzz plugin.wasm --input input.json --params params.json --output json --time";
         let mut fuzz = Vec::from_iter(fuzz.split(' ').chain([SEARCH_SECONDS]));
@@ -147,9 +200,9 @@ impl Bug {
     }
 
     /// Writes `plugin.wasm` and `input.json`.
-    fn build(&self, source: &Path, folder: &Path) -> anyhow::Result<()> {
+    fn build(&self, circuits: &Path, folder: &Path) -> anyhow::Result<()> {
         let input = match &self.input {
-            Value::String(file) => fs::read_to_string(source.join(file))?,
+            Value::String(file) => fs::read_to_string(circuits.with_file_name(file))?,
             input => input.to_string(),
         };
         fs::write(folder.join("input.json"), input)?;
@@ -161,7 +214,7 @@ impl Bug {
         };
         let mut circom = circom::node()?;
         circom.current_dir("/").arg(compiler.script()?);
-        circom.arg(source.join("circuits/circuit.circom"));
+        circom.arg(circuits.join("circuit.circom"));
         circom.args(["--r1cs", "--wasm", "--sym", COMPILER.optimisation, "-o"]);
         circom::succeed(circom.arg(folder))?;
         aureole(

@@ -6,6 +6,7 @@ mod inputs;
 mod names;
 mod refusals;
 mod search;
+mod sound;
 mod team;
 mod user;
 mod verdicts;

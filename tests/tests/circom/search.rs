@@ -1,5 +1,6 @@
 //! `plugin fuzz` on circom's usual mistakes, each with an ordinary input and beside its mended twin.
 
+use aureole_tests::circom::Compiler;
 use serde_json::{Value, json};
 
 use crate::user::User;
@@ -31,7 +32,9 @@ fn findings(templates: &str, mend: &str, input: &Value) -> anyhow::Result<String
         assert_eq!(output.code, Some(code), "{said}");
     }
     assert!(
-        !said.contains("constrain_") && !said.contains("selector"),
+        ["constrain_", "selector", "cell", "column", "gate"]
+            .iter()
+            .all(|word| !said.contains(word)),
         "{said}"
     );
     Ok(said)
@@ -70,8 +73,9 @@ fn a_slope_is_free_for_two_special_inputs_and_the_finding_names_its_template() -
         &[
             "make a factor zero",
             "7 and 0",
-            "(Tangent)",
-            "tangent.slope",
+            "`tangent.slope` in Tangent can take another value",
+            "template Tangent, main.circom:13",
+            "in place of `<--`",
         ],
     );
     Ok(())
@@ -171,7 +175,7 @@ fn an_input_that_only_the_witness_module_refuses_is_reported() -> anyhow::Result
     let said = findings(templates, mend, &json!({"amount": 41}))?;
     assert_says(
         &said,
-        &["`/amount` at the end of its range (1023), but the circuit accepts it"],
+        &["`/amount` just beyond the numbers that it takes (1023), but the circuit accepts it"],
     );
     Ok(())
 }
@@ -210,5 +214,101 @@ fn a_result_that_is_free_only_for_two_equal_lists_is_forged() -> anyhow::Result<
     let input = json!({"a": [4711, 815, 77], "b": [90210, 1848, 333]});
     let said = findings(templates, "all === 0;", &input)?;
     assert_says(&said, &["the list of `/b/0` equal to the list before it"]);
+    Ok(())
+}
+
+#[test]
+fn an_assert_that_no_constraint_enforces_is_forged_for_a_private_and_a_public_signal()
+-> anyhow::Result<()> {
+    for (public, words) in [
+        ("", "`/day` just beyond the numbers that it takes (1999)"),
+        ("{public [day]}", "only the verifier could check (1999)"),
+    ] {
+        let user = User::alone()?;
+        user.write("input.json", r#"{"day": 17, "secret": "314159265358979"}"#)?;
+        for (mend, code) in [
+            (
+                "signal fits <== LessEqThan(32)([day, 1998]); fits === 1;",
+                0,
+            ),
+            ("", 1),
+        ] {
+            // Only a bisection reaches the one interval that the `assert` leaves out.
+            let text = format!(
+                "pragma circom 2.1.5; {INCLUDES} template Main() {{ signal input day, secret; signal output stamp <== secret * secret + day;
+                 assert(day <= 1998); _ <== Num2Bits(32)(day); {mend} }} component main {public} = Main();"
+            );
+            Compiler::USUAL.compile(&user.write("main.circom", text)?, &[])?;
+            user.run("plugin build main.r1cs")?.text()?;
+            let output = user.run("plugin fuzz main.wasm --input input.json --reveal")?;
+            assert_eq!(output.code, Some(code), "{output:?}");
+            assert!(
+                code == 0 || (output.stdout.contains(words) && output.stdout.contains("= forged:")),
+                "{output:?}"
+            );
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn an_open_index_is_tried_with_each_of_its_values() -> anyhow::Result<()> {
+    let user = User::alone()?;
+    let templates = "template Main() { signal input index, wanted, packed; _ <== Num2Bits(2)(index); signal bits[254] <== Num2Bits(254)(packed);
+        for (var i = 0; i < 4; i++) { var entry = 0; for (var j = 0; j < 16; j++) entry += bits[16 * i + j] * 2 ** j;
+            ForceEqualIfEnabled()(IsEqual()([index, i]), [entry, wanted]); } }";
+    user.compile("main", &format!("{INCLUDES} {templates}"), &[])?;
+    user.run("plugin build main.r1cs")?.text()?;
+    let input = |wanted: u32| json!({"index": 1, "wanted": wanted, "packed": 0x1234_5678_9abc_u64});
+    std::fs::create_dir(user.path().join("examples"))?;
+    let examples = json!([
+        {"name": "an entry", "input": input(0x5678), "expect": "proves"},
+        {"name": "the padding", "input": input(0), "open": ["/index"], "expect": "impossible"},
+    ]);
+    user.write("examples/all.json", examples.to_string())?;
+    assert_says(
+        &user.refusal("plugin fuzz main.wasm")?,
+        &["`the padding`: forged"],
+    );
+    Ok(())
+}
+
+#[test]
+fn an_assert_on_a_hint_is_forged_in_a_circuit_without_outputs() -> anyhow::Result<()> {
+    let said = findings(
+        "template Divide() { signal input a, b; signal q <-- a \\ b; signal r <-- a % b; a === q * b + r;
+             _ <== Num2Bits(16)(q); _ <== Num2Bits(16)(r); _ <== Num2Bits(16)(b); assert(r < b); MEND }
+         template Main() { signal input a, b; Divide()(a, b); }",
+        "signal less <== LessThan(16)([r, b]); less === 1;",
+        &json!({"a": 31_415, "b": 271}),
+    )?;
+    assert_says(&said, &["which an `assert` never sees", "Divide"]);
+    Ok(())
+}
+
+#[test]
+fn a_remainder_of_four_limbs_is_forged_in_the_time_that_the_author_gives() -> anyhow::Result<()> {
+    let templates = "template Main() { signal input n[7], m[4]; signal output r[4]; signal q[4], product[7], carry[7];
+        var N = 0, M = 0; for (var i = 0; i < 7; i++) N += n[i] << 30 * i; for (var i = 0; i < 4; i++) M += m[i] << 30 * i;
+        for (var i = 0; i < 4; i++) { q[i] <-- (N \\ M >> 30 * i) % 2 ** 30; r[i] <-- (N % M >> 30 * i) % 2 ** 30;
+            _ <== Num2Bits(30)(q[i]); _ <== Num2Bits(30)(r[i]); _ <== Num2Bits(30)(m[i]); }
+        var sums[7]; for (var i = 0; i < 4; i++) for (var j = 0; j < 4; j++) sums[i + j] += q[i] * m[j];
+        for (var i = 0; i < 7; i++) { product[i] <-- sums[i]; _ <== Num2Bits(30)(n[i]); }
+        for (var x = 0; x < 7; x++) { var at[3];
+            for (var i = 0; i < 7; i++) { at[2] += product[i] * x ** i; if (i < 4) { at[0] += q[i] * x ** i; at[1] += m[i] * x ** i; } }
+            at[0] * at[1] === at[2]; }
+        for (var i = 0; i < 7; i++) { var rest = n[i] - product[i]; if (i < 4) rest -= r[i]; if (i > 0) rest += carry[i - 1];
+            carry[i] <== rest / 2 ** 30; _ <== Num2Bits(36)(carry[i] + 2 ** 35); }
+        carry[6] === 0; }";
+    let user = User::alone()?;
+    user.compile("main", &format!("{INCLUDES} {templates}"), &[])?;
+    user.run("plugin build main.r1cs")?.text()?;
+    let input = json!({
+        "n": [314_159_265, 358_979_323, 846_264_338, 327_950_288, 419_716_939, 937_510_582, 97_494_459],
+        "m": [271_828_182, 845_904_523, 536_028_747, 135_266_249],
+    });
+    user.write("input.json", input.to_string())?;
+    let said = user.refusal("plugin fuzz main.wasm --input input.json --time 600")?;
+    assert_says(&said, &["in Main can take another value", "= forged:"]);
     Ok(())
 }

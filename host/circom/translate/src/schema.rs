@@ -77,7 +77,8 @@ fn may_have_substituted_inputs(r1cs: &R1cs) -> bool {
         .constraints()
         .filter(|[a, ..]| a.terms().next().is_none());
     let has_private = linear.any(|[.., c]| c.terms().any(|(wire, _)| wire > r1cs.public_signals()));
-    r1cs.constraint_count > 0 && !has_private
+    let has_product = r1cs.constraints().any(|[a, ..]| a.terms().next().is_some());
+    has_product && !has_private
 }
 
 /// The inputs whose names are the prefix and one more word, each with the inputs inside it.

@@ -6,6 +6,10 @@
 //! - The refusal points at a private part of the input.
 //! - The border lies at a private number.
 //! - The plugin accepts the number together with another private number.
+//!
+//! In circom each border is the author's own statement, an `assert`. So there all of them count, also of private numbers.
+
+use std::collections::BTreeSet;
 
 use super::changes::{self, Change};
 use super::holders::Holders;
@@ -14,6 +18,7 @@ use super::survey::{Survey, Trial, VALUES_MAX};
 use super::{Context, Undecided, Witnesses};
 use crate::cells::Field;
 use crate::effort::Effort;
+use crate::report::without_numbers;
 
 /// The most inputs that are tried for one example. A border among numbers of 64 bits takes about 50.
 const TRIES_MAX: usize = 512;
@@ -89,14 +94,42 @@ impl<F: Field> Context<'_, F> {
                 ],
             };
             for (border, words) in directions {
-                if let Some((accepted, refused)) = border
-                    && borders.is_private(leaf, accepted, refused)?
-                {
-                    let values = vec![(leaf, refused)];
-                    trials.push(Trial {
-                        change: Change { values, words },
-                        sample: None,
-                    });
+                let Some((accepted, refused)) = border else {
+                    continue;
+                };
+                if borders.is_private(leaf, accepted, refused)? {
+                    trials.push(refusal(leaf, refused, words));
+                } else if survey.input.is_circom && small(own).is_some() {
+                    trials.push(refusal(
+                        leaf,
+                        refused,
+                        "a public {0} beyond a limit that only the verifier could check{values}",
+                    ));
+                }
+            }
+        }
+        let mut fields = BTreeSet::new();
+        for leaf in borders
+            .private
+            .clone()
+            .into_iter()
+            .filter(|_| survey.input.is_circom)
+        {
+            let own = survey.numbers[leaf]
+                .and_then(small)
+                .filter(|_| holders.has_number(leaf));
+            if let Some(own) =
+                own.filter(|_| fields.insert(without_numbers(&survey.input.leaves[leaf].pointer)))
+            {
+                for steps in [above(own), below(own)] {
+                    let border = borders.first_refused(leaf, own, &steps)?;
+                    trials.extend(border.map(|(_, refused)| {
+                        refusal(
+                            leaf,
+                            refused,
+                            "{0} just beyond the numbers that it takes{values}",
+                        )
+                    }));
                 }
             }
         }
@@ -190,6 +223,14 @@ impl<F: Field> Borders<'_, '_, F> {
             }
         }
         Ok(false)
+    }
+}
+
+fn refusal<F>(leaf: usize, number: F, words: &'static str) -> Trial<F> {
+    let values = vec![(leaf, number)];
+    Trial {
+        change: Change { values, words },
+        sample: None,
     }
 }
 

@@ -1,6 +1,6 @@
 //! Checks a solution against the circuit, and puts it into words.
 
-use aureole_ir::{FieldElement, Witness};
+use aureole_ir::{ColumnKind, FieldElement, Witness};
 
 use super::changes::Change;
 use super::survey::Survey;
@@ -18,6 +18,12 @@ const VALUES_SHOWN: usize = 4;
 /// A number with more bits is written in hexadecimal, since it is probably a hash.
 const DECIMAL_BITS: u32 = 128;
 
+/// The differing cells that a forgery keeps. It is as many as a plugin names in one call.
+const CELLS_KEPT: usize = 20_000;
+
+const NEGATIVE: &str =
+    "-1 is the largest number of the field, so it passes a comparison that it should fail";
+
 /// A witness that satisfies the circuit, and the false claim that a proof of it makes.
 #[derive(Clone, Debug)]
 #[cfg_attr(feature = "findings", derive(serde::Serialize))]
@@ -25,11 +31,16 @@ pub struct Forgery {
     claim: String,
     #[cfg_attr(feature = "findings", serde(skip))]
     witness: Witness,
+    #[cfg_attr(feature = "findings", serde(skip))]
+    differing: Vec<(u32, u32)>,
 }
 
 pub(super) enum Kind {
     SecondResult {
         /// The variable whose other value began the forgery.
+        changed: usize,
+    },
+    UncheckedValue {
         changed: usize,
     },
     RefusedInput {
@@ -40,6 +51,7 @@ pub(super) enum Kind {
     },
     NegativeInput {
         field: String,
+        is_public: bool,
     },
     Collision {
         field: String,
@@ -63,6 +75,12 @@ impl Forgery {
     #[must_use]
     pub fn claim(&self) -> &str {
         &self.claim
+    }
+
+    /// The column and the row of the first advice cells that differ from the plugin's witness.
+    #[must_use]
+    pub fn differing_cells(&self) -> &[(u32, u32)] {
+        &self.differing
     }
 
     /// The witness. It has the example's private values.
@@ -98,9 +116,9 @@ impl<F: Field> Context<'_, F> {
                 .take(CELLS_SHOWN),
         );
         // A circuit from circom has its results in the first rows, and those do not show where the mistake is.
-        if let Kind::SecondResult { changed } = found.kind
+        if let Kind::SecondResult { changed } | Kind::UncheckedValue { changed } = found.kind
             && changed < classes.len()
-            && survey.input.is_direct
+            && survey.input.is_circom
         {
             differing.retain(|class| *class != changed);
             differing.insert(0, changed);
@@ -146,6 +164,14 @@ impl<F: Field> Context<'_, F> {
                 cure: "add the gate, range check or copy that leaves the first of these cells only one value",
                 ..Finding::default()
             },
+            Kind::UncheckedValue { .. } => Finding {
+                rule: "unchecked_value",
+                region: search.gadget(differing.first().and_then(|it| classes[*it].region)),
+                title: format!("{first} can take another value, which an `assert` never sees"),
+                why: "only the witness code evaluates an `assert`, and a prover can use other values than that code".to_owned(),
+                cure: "enforce the `assert` with a constraint; if one does so already, accept the finding",
+                ..Finding::default()
+            },
             Kind::RefusedInput { field, is_large } => Finding {
                 rule: "refused_input",
                 region: field.clone(),
@@ -155,11 +181,25 @@ impl<F: Field> Context<'_, F> {
                 cure: "if a proof must rule this input out, add a constraint that does; otherwise accept the finding",
                 ..Finding::default()
             },
-            Kind::NegativeInput { field } => Finding {
+            // A verifier that compares the number takes no such proof, so this is no forgery.
+            Kind::NegativeInput { field, is_public: true } => {
+                let mut finding = Finding {
+                    rule: "negative_input",
+                    region: field.clone(),
+                    title: format!("only the verifier could check that the public `{field}` is not negative: the circuit limits it from above, but accepts -1"),
+                    why: NEGATIVE.to_owned(),
+                    cure: "check its range in the circuit, or have each verifier check it and accept the finding",
+                    count: 1,
+                    ..Finding::default()
+                };
+                finding.set_example(&example.name, self.forge.params);
+                return Some(finding);
+            }
+            Kind::NegativeInput { field, .. } => Finding {
                 rule: "negative_input",
                 region: field.clone(),
                 title: format!("the circuit limits `{field}` from above, but accepts -1"),
-                why: "-1 is the largest number of the field, so it passes a comparison that it should fail".to_owned(),
+                why: NEGATIVE.to_owned(),
                 cure: "check the range of each number before it is compared; if it may be negative, accept the finding",
                 ..Finding::default()
             },
@@ -187,7 +227,18 @@ impl<F: Field> Context<'_, F> {
         let claim = format!("a proof for {input} verifies{public}");
         finding.count = 1;
         finding.places.extend((!cells.is_empty()).then_some(cells));
-        finding.forgery = Some(Forgery { claim, witness });
+        let cells = (1..classes.len())
+            .filter(|it| found.values[*it] != found.honest[*it])
+            .map(|it| classes[it].cell);
+        let cells = cells
+            .filter(|(column, _)| column.kind == ColumnKind::Advice)
+            .map(|(column, row)| (column.index, row));
+        let differing = cells.take(CELLS_KEPT).collect();
+        finding.forgery = Some(Forgery {
+            claim,
+            witness,
+            differing,
+        });
         finding.set_example(&example.name, self.forge.params);
         Some(finding)
     }

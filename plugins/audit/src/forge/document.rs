@@ -24,6 +24,8 @@ pub struct Document {
     pub(super) extensions: Vec<(String, String)>,
     /// The schema says that each number is in a cell as it is, or else that no constraint depends on it.
     pub(super) is_direct: bool,
+    /// The plugin is from circom. It has no types, so it refuses a number only by an `assert` or a `===`.
+    pub(super) is_circom: bool,
 }
 
 /// A value without parts.
@@ -176,6 +178,7 @@ mod json {
         pub fn new(input: &Value, schema: &Value) -> Self {
             let (mut document, mut lists) = (Self::default(), Vec::new());
             document.is_direct = schema["x-direct"] == true;
+            document.is_circom = schema["x-direct"].is_boolean();
             document.read(input, "", &mut lists);
             let extended = |pointer: &str, extend: &dyn Fn(&mut Value) -> Option<()>| {
                 let mut input = input.clone();
@@ -220,7 +223,7 @@ mod json {
                     self.end.push(']');
                 }
                 // It has no number, and so no cell.
-                Value::Array(_) if self.is_direct => self.end += "[]",
+                Value::Array(_) if self.is_circom => self.end += "[]",
                 Value::Object(fields) => {
                     self.end.push('{');
                     for (at, (name, field)) in fields.iter().enumerate() {

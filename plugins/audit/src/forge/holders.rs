@@ -234,10 +234,10 @@ impl<F: Field> Context<'_, F> {
             let cells = Vec::from_iter(chunk.iter().map(|it| it.1));
             for (name, (class, _)) in plugin.cell_names(&cells).iter().zip(chunk) {
                 let name = name.strip_suffix(ASSIGNED_TWICE).unwrap_or(name);
-                // The line of source follows in parentheses.
+                // The line of source, or circom's template, follows in parentheses.
                 let name = name
                     .rsplit_once(" (")
-                    .filter(|it| it.1.contains(".rs:"))
+                    .filter(|it| it.1.contains(".rs:") || it.1.starts_with("template "))
                     .map_or(name, |it| it.0);
                 names.entry(name.to_owned()).or_default().push(*class);
             }
@@ -383,10 +383,15 @@ impl<F: Field> Context<'_, F> {
         let is_target = |it: F| {
             Wide::signed(it).0.bits() <= TARGET_BITS || params.contains(&FieldElement(it.to_repr()))
         };
+        let inputs = holders.public.iter().map(|public| public.0);
+        let inputs = BTreeSet::from_iter(inputs.chain(holders.doubtful.iter().copied()));
         for (class, _) in self.publics.iter().filter(|it| it.0 != CONSTANT) {
-            if survey
-                .samples()
-                .any(|it| it.1.values[*class] != own[*class])
+            // In circom, a public signal that is no input is an output, however seldom it changes.
+            let is_output = survey.input.is_circom && !inputs.contains(class);
+            if is_output
+                || survey
+                    .samples()
+                    .any(|it| it.1.values[*class] != own[*class])
             {
                 holders.results.push(*class);
             } else if !derived.contains(class)

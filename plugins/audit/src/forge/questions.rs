@@ -20,6 +20,10 @@ const CONFLICTS_FOR_A_REFUSED_INPUT: usize = 256;
 /// The same for an impossible example, which is the author's own question: all values of two bytes.
 const CONFLICTS_FOR_AN_EXAMPLE: usize = 1 << 16;
 
+/// The most values of open numbers that are tried one by one, and the conflicts for each. The right one needs few.
+const CHOICES_MAX: usize = 1024;
+const CONFLICTS_FOR_A_CHOICE: usize = 8;
+
 const OPEN: &str = "the solver found no witness, and could not rule one out";
 
 /// Classes and the values at which they are held.
@@ -57,11 +61,17 @@ impl<F: Field> Context<'_, F> {
             return Err(Undecided::Challenges);
         }
         holders.unknown().map_or(Ok(()), Err)?;
+        if survey.input.is_circom {
+            // Without enough steps for this, the suspicions stay.
+            let _ = self.drop_harmless(&mut solver, example, survey, holders, report);
+            solver.begin_question();
+        }
         let mut add = |found: Counterexample<'_, F>| {
             let finding = self.finding(example, survey, &found);
             finding.map(|it| report.add_forged(it)).is_some()
         };
         let own = Self::second_result(&mut solver, survey, holders, (None, &survey.own), &mut add);
+        let has_one_result = matches!(own, Ok(Some(false)));
         let borders = self
             .borders(survey, holders, plugin, effort)
             .and_then(|borders| {
@@ -90,13 +100,41 @@ impl<F: Field> Context<'_, F> {
         }
         let private = private_trials(survey, holders);
         let refused = Self::refused_inputs(&mut solver, survey, holders, private, &mut add);
+        // A second result is the worse finding, and usually has the same cause.
+        let refused = match own {
+            Ok(Some(true)) => refused,
+            _ => refused.and(self.unchecked_value(&mut solver, survey, holders, &mut add)),
+        };
         report.notes.extend(untried(survey, holders));
+        report.with_one_result += usize::from(has_one_result);
         match own? {
             Some(_) => borders.and(refused),
             None => borders.and(refused).and(Err(Undecided::Open(
                 "a second result was neither found nor ruled out",
             ))),
         }
+    }
+
+    /// Asks only for a second result of the example itself.
+    pub(super) fn ask_again(
+        &self,
+        example: &Example,
+        survey: &Survey<F>,
+        holders: &Holders,
+        effort: &Effort,
+        report: &mut Report,
+    ) -> Result<Option<bool>, Undecided> {
+        let mut add = |found: Counterexample<'_, F>| {
+            let finding = self.finding(example, survey, &found);
+            finding.map(|it| report.add_forged(it)).is_some()
+        };
+        Self::second_result(
+            &mut self.solver(effort)?,
+            survey,
+            holders,
+            (None, &survey.own),
+            &mut add,
+        )
     }
 
     /// Whether other public inputs satisfy the circuit while the input is held, if the solver can tell:
@@ -336,6 +374,17 @@ impl<F: Field> Context<'_, F> {
         });
         let mark = solver.mark();
         if !example.open.is_empty() && obstacle.is_none() && solver.hold(&doubtful)? {
+            let open = holders
+                .of_leaf
+                .iter()
+                .zip(&is_open)
+                .filter_map(|(class, is_open)| class.filter(|_| *is_open));
+            let all = [&held[..], &doubtful].concat();
+            if let Some(finding) =
+                each_choice(&mut self.solver(effort)?, &all, open, &hint).and_then(forged)
+            {
+                return Ok(Some(finding));
+            }
             for (good, _) in known {
                 let end = solver.model.with_helpers(&good.own.values);
                 if let Some(finding) = solver.solution_ending_like(&end)?.and_then(forged) {
@@ -388,6 +437,40 @@ impl<F: Field> Context<'_, F> {
         }
         Ok(held)
     }
+}
+
+/// Tries all values of the open numbers that have few, such as an index. The solver would reach them only after the
+/// bits that lie before them.
+fn each_choice<F: Field>(
+    solver: &mut Solver<'_, F>,
+    held: &Held<F>,
+    open: impl Iterator<Item = usize>,
+    hint: &[F],
+) -> Option<Vec<F>> {
+    solver.hold(held).ok()?.then_some(())?;
+    let mut choices = vec![Vec::new()];
+    for class in open {
+        if let Some(values) = solver.values(class, CHOICES_MAX / choices.len()) {
+            let longer = choices.iter().flat_map(|choice: &Held<F>| {
+                values
+                    .iter()
+                    .map(move |value| [&choice[..], &[(class, *value)]].concat())
+            });
+            choices = longer.collect();
+        }
+    }
+    let mark = solver.mark();
+    for choice in choices.iter().filter(|choice| !choice.is_empty()) {
+        if solver.hold(choice).ok()?
+            && let Completion::Found(values) = solver
+                .solution_from_digits(hint, CONFLICTS_FOR_A_CHOICE)
+                .ok()?
+        {
+            return Some(values);
+        }
+        solver.undo(mark);
+    }
+    None
 }
 
 /// For each leaf of an impossible example, whether a forger may choose it.

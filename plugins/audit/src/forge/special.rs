@@ -76,7 +76,7 @@ impl<F: Field> Context<'_, F> {
         let survey = &*survey;
         let mut add = |found: Counterexample<'_, F>| add(survey, found);
         solver.begin_question();
-        let _ = negative_inputs(&mut solver, survey, &edges.wrapping, &mut add);
+        let _ = negative_inputs(&mut solver, survey, holders, &edges.wrapping, &mut add);
         let mut exhausted = 0;
         for (change, sample) in survey.samples() {
             solver.begin_question();
@@ -172,6 +172,7 @@ fn zero_factors<F: Field>(
 fn negative_inputs<F: Field>(
     solver: &mut Solver<'_, F>,
     survey: &Survey<F>,
+    holders: &Holders,
     leaves: &[usize],
     add: &mut dyn FnMut(Counterexample<'_, F>) -> bool,
 ) -> Result<(), Undecided> {
@@ -183,7 +184,10 @@ fn negative_inputs<F: Field>(
         {
             let field = without_numbers(&survey.input.leaves[leaf].pointer);
             add(Counterexample {
-                kind: Kind::NegativeInput { field },
+                kind: Kind::NegativeInput {
+                    field,
+                    is_public: holders.is_public[leaf],
+                },
                 change: Some(change),
                 values: sample.values.clone(),
                 honest: &survey.own.values,
@@ -227,8 +231,9 @@ impl<F: Field> Edges<F> {
                 let values = vec![(leaf, value)];
                 self.changes.push(Change { values, words });
             };
-            // The verifier can check a public number.
-            if !holders.is_public[leaf] && is_lopsided(low, high) && !Wide::signed(hint[class]).1 {
+            // The verifier can check a public number, but an author in circom has no type that reminds it.
+            let counts = !holders.is_public[leaf] || survey.input.is_circom;
+            if counts && is_lopsided(low, high) && !Wide::signed(hint[class]).1 {
                 add(-F::ONE, "{0} = -1");
                 self.wrapping.push(leaf);
             }

@@ -51,6 +51,7 @@ impl Undecided {
                 let note =
                     format!("the search for a forged proof is undecided for `{example}`: {self}");
                 report.notes.push(note);
+                report.undecided = true;
                 return;
             }
             Self::UnknownCells(parts) => (

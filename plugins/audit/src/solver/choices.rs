@@ -13,7 +13,7 @@ const FEW_VALUES: usize = 16;
 const TRIED_ROWS: usize = 8;
 
 /// The conflicts after which one change is given up. A witness near the hint needs few.
-const CONFLICTS_FOR_A_CHANGE: usize = 64;
+pub(super) const CONFLICTS_FOR_A_CHANGE: usize = 64;
 
 /// The result of a search for any solution.
 pub(crate) enum Completion<F> {
@@ -81,10 +81,25 @@ impl<'a, F: Field> Solver<'a, F> {
         hint: &[F],
         conflicts: usize,
     ) -> Result<Completion<F>, Halt> {
-        self.spend(hint.len() / FEW_VALUES)?;
-        let is_open = |it: &usize| self.value(*it).is_none() && !self.model.readers[*it].is_empty();
-        let open = Vec::from_iter((1..hint.len()).filter(is_open));
+        let open = self.all_open()?;
         self.complete(&open, hint, conflicts)
+    }
+
+    /// The same for a hint of another input. Its bits may still fit, while what is computed from them is stale.
+    pub(crate) fn solution_from_digits(
+        &mut self,
+        hint: &[F],
+        conflicts: usize,
+    ) -> Result<Completion<F>, Halt> {
+        let mut open = self.all_open()?;
+        open.sort_by_key(|variable| self.values(*variable, FEW_VALUES).is_none());
+        self.complete(&open, hint, conflicts)
+    }
+
+    fn all_open(&mut self) -> Result<Vec<usize>, Halt> {
+        self.spend(self.domains.len() / FEW_VALUES)?;
+        let is_open = |it: &usize| self.value(*it).is_none() && !self.model.readers[*it].is_empty();
+        Ok(Vec::from_iter((1..self.domains.len()).filter(is_open)))
     }
 
     /// Rules out each value of a bit or a digit that leads to a conflict. Returns false if a variable has none left.
@@ -126,6 +141,11 @@ impl<'a, F: Field> Solver<'a, F> {
         // The results follow from the mistake, so they come last.
         let is_result = self.with_twins(results);
         open.sort_by_key(|variable| is_result.contains(variable));
+        if self.effort.scale() > 1
+            && let Some(found) = self.other_operands(&open, results, hint)?
+        {
+            return Ok(found);
+        }
         for round in ROUNDS {
             for &variable in &open {
                 if self.are_known(results) {
@@ -181,7 +201,7 @@ impl<'a, F: Field> Solver<'a, F> {
     }
 
     /// These variables, and those that an equation of two terms ties to them in place of a copy.
-    fn with_twins(&self, variables: &[usize]) -> BTreeSet<usize> {
+    pub(super) fn with_twins(&self, variables: &[usize]) -> BTreeSet<usize> {
         let model = self.model;
         let mut all = BTreeSet::from_iter(variables.iter().copied());
         for reader in variables
@@ -332,7 +352,7 @@ impl<'a, F: Field> Solver<'a, F> {
     }
 
     /// Whether no constraint depends on a variable any more, as for the inverse of zero.
-    fn is_idle(&mut self, variable: usize) -> Result<bool, Halt> {
+    pub(crate) fn is_idle(&mut self, variable: usize) -> Result<bool, Halt> {
         let model = self.model;
         for reader in &model.readers[variable] {
             match &model.constraints[*reader as usize] {
@@ -344,12 +364,14 @@ impl<'a, F: Field> Solver<'a, F> {
     }
 
     /// Gives the open variables values, one after the other, and goes back after a conflict. The state stays as it was.
-    fn complete(
+    pub(super) fn complete(
         &mut self,
         open: &[usize],
         hint: &[F],
-        mut conflicts: usize,
+        conflicts: usize,
     ) -> Result<Completion<F>, Halt> {
+        // The conflicts grow more slowly than the steps, so that each round reaches more variables.
+        let mut conflicts = (conflicts as u64).saturating_mul(self.effort.scale().isqrt());
         let (start, mut position) = (self.mark(), 0);
         let (mut branches, mut is_exhaustive) = (Vec::new(), true);
         while let Some(branch) = self.branch(open, position, hint, &mut is_exhaustive)? {
@@ -357,6 +379,9 @@ impl<'a, F: Field> Solver<'a, F> {
             loop {
                 let Some(branch) = branches.last_mut().filter(|_| conflicts > 0) else {
                     self.undo(start);
+                    if conflicts == 0 {
+                        self.effort.note_limit();
+                    }
                     let is_refuted = is_exhaustive && branches.is_empty();
                     return Ok(if is_refuted {
                         Completion::Refuted

@@ -20,7 +20,8 @@ use crate::cells::Field;
 const SYSTEM_MAX: usize = 512;
 
 /// The constraints at which the solver stands still.
-struct Front {
+#[derive(Clone)]
+pub(super) struct Front {
     /// For each constraint, whether it has a known variable, or continues a sum that has one.
     is_reached: Vec<bool>,
     /// The changed variables that were looked at, as a length of the solver's trail.
@@ -38,22 +39,11 @@ impl<F: Field> Solver<'_, F> {
         witness: &[F],
         lemmas: &mut Vec<Polynomial<F>>,
     ) -> Result<(), Halt> {
-        let mut front = Front {
-            is_reached: vec![false; self.model.constraints.len()],
-            seen: 0,
-            bits: Vec::new(),
-            others: BTreeSet::new(),
-        };
+        let mut front = self.first_front();
         loop {
-            let mut next = Vec::new();
-            let mut is_taken = HashSet::new();
-            for start in self.advance(&mut front)? {
-                let system = self.system_around(start, &front, &mut is_taken)?;
-                for (variable, lemma) in self.isolate(&system)? {
-                    next.push(variable);
-                    lemmas.push(lemma);
-                }
-            }
+            let (mut next, found): (Vec<_>, Vec<_>) =
+                self.next_lemmas(&mut front)?.into_iter().unzip();
+            lemmas.extend(found);
             if next.is_empty() {
                 next = std::mem::take(&mut front.bits);
                 next.retain(|bit| self.value(*bit).is_none());
@@ -67,6 +57,38 @@ impl<F: Field> Solver<'_, F> {
                 return Ok(());
             }
         }
+    }
+
+    pub(super) fn first_front(&self) -> Front {
+        Front {
+            is_reached: vec![false; self.model.constraints.len()],
+            seen: 0,
+            bits: Vec::new(),
+            others: BTreeSet::new(),
+        }
+    }
+
+    /// Holds all values that systems give. Returns false after a conflict.
+    pub(super) fn solve_systems(&mut self, front: &mut Front) -> Result<bool, Halt> {
+        loop {
+            let mut values = Vec::new();
+            for (variable, lemma) in self.next_lemmas(front)? {
+                values.push((variable, -self.reduced(&lemma)?.split().0));
+            }
+            if values.is_empty() || !self.hold(&values)? {
+                return Ok(values.is_empty());
+            }
+        }
+    }
+
+    /// The lemmas that the newly known variables lead to, each with the variable that it gives.
+    fn next_lemmas(&mut self, front: &mut Front) -> Result<Vec<(usize, Polynomial<F>)>, Halt> {
+        let (mut lemmas, mut is_taken) = (Vec::new(), HashSet::new());
+        for start in self.advance(front)? {
+            let system = self.system_around(start, front, &mut is_taken)?;
+            lemmas.extend(self.isolate(&system)?);
+        }
+        Ok(lemmas)
     }
 
     /// Moves the front past the newly known variables, and returns the constraints that read them.

@@ -1,7 +1,10 @@
 //! The search for missing constraints, as `plugin test`, `fuzz` and `publish` run it on a plugin in the sandbox.
 
+mod asserted;
 mod file;
 pub(super) mod forged;
+mod signals;
+mod sources;
 mod witnesses;
 
 use std::collections::BTreeMap;
@@ -17,6 +20,7 @@ use aureole_runtime::Description;
 use serde_json::Value;
 
 pub(super) use self::file::AuditFile;
+use self::sources::Sources;
 use self::witnesses::Sandboxed;
 use super::examples::{self, Example, Expectation};
 use crate::commands::recorded::whole_witness;
@@ -37,7 +41,11 @@ pub(super) struct Auditor<'a> {
     pub(super) accepted: &'a Accepted,
     /// The time limit for each example.
     pub(super) time: Option<Duration>,
+    /// Whether the solver uses all of that time.
+    pub(super) persists: bool,
     pub(super) reveal: bool,
+    /// The folder with the author's sources.
+    pub(super) folder: &'a Path,
 }
 
 /// One report for all of them. Without any, it is an unfinished one.
@@ -79,18 +87,9 @@ pub(super) fn by_params(
     Ok(circuits.into_values().collect())
 }
 
-/// Replaces the cures that speak of halo2's gates and copies.
-fn cure_in_circom(report: &mut Report) {
-    for finding in &mut report.findings {
-        finding.cure = match finding.rule {
-            "second_result" | "apart" | "untied" | "small" | "free" | "unread" | "gate_off" => {
-                "write `<==` in place of `<--`, or add a `===` or a range check that leaves the signal only one value"
-            }
-            "unbound" => "compute an output with `<==`, and use each public input in a constraint",
-            "impossible" => "add a `===` or a range check that rules the example out",
-            _ => finding.cure,
-        };
-    }
+/// Whether a plugin is a circuit from circom.
+pub(super) fn is_from_circom(description: &Description) -> bool {
+    description.input_schema["x-direct"].is_boolean()
 }
 
 // === impl Auditor ===
@@ -119,7 +118,19 @@ impl Auditor<'_> {
             report.merge(found);
             slowest = slowest.max(start.elapsed());
         }
-        self.forge(recording, &regions, examples, slowest, &mut report)?;
+        let sources = is_from_circom(self.description).then(|| Sources::below(self.folder));
+        let asserted = match &sources {
+            Some(sources) => asserted::cells(self, recording, &regions, sources).await?,
+            None => Vec::new(),
+        };
+        self.forge(
+            recording,
+            &regions,
+            examples,
+            &asserted,
+            slowest,
+            &mut report,
+        )?;
         if report.findings.iter().any(|it| it.forgery().is_some()) {
             crate::own_keys::forget_component(&self.host.component().to_string())?;
         }
@@ -133,9 +144,12 @@ impl Auditor<'_> {
                     .unwrap_or_default(),
             );
         }
-        let gates = &recording.circuit.circuit().constraint_system.gates;
-        if gates.iter().any(|gate| gate.name == "circom") {
-            cure_in_circom(&mut report);
+        if let Some(sources) = &sources {
+            let good = examples
+                .iter()
+                .filter(|it| it.expect != Expectation::Impossible)
+                .count();
+            signals::translate(self, recording, sources, good, &mut report).await;
         }
         Ok(report)
     }
@@ -185,6 +199,7 @@ impl Auditor<'_> {
         recording: &Recording,
         regions: &Annotations,
         examples: &[Example],
+        asserted: &[(u32, u32)],
         used: Duration,
         report: &mut Report,
     ) -> anyhow::Result<()> {
@@ -201,6 +216,7 @@ impl Auditor<'_> {
         let mut forge = Forge::new(&recording.circuit, regions, &params, &examples);
         (forge.input_cells, forge.reveal) = (&input_cells, self.reveal);
         forge.time = self.time.map(|it| it.saturating_sub(used));
+        (forge.persists, forge.asserted) = (self.persists, asserted);
         let mut plugin = Sandboxed {
             host: self.host,
             schemas: self.schemas,

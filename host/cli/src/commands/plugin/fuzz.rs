@@ -54,7 +54,7 @@ pub(crate) struct Fuzz {
     save: bool,
     #[command(flatten)]
     evidence: Evidence,
-    /// Stop after so many seconds for each input, and fail if the search is unfinished
+    /// Seconds for each input. The solver uses all of them for a hard question, and the command fails if it could not ask each
     #[arg(long, value_name = "SECONDS")]
     time: Option<u64>,
     /// How many field elements an honest prover chooses freely. Ways to move witness and public
@@ -70,6 +70,8 @@ struct Answer {
     plugin: String,
     /// The run fails: it has an open finding or too many directions, or it is unfinished.
     suspicious: bool,
+    #[serde(skip)]
+    is_circom: bool,
     #[serde(flatten)]
     report: Report,
     /// Where it was asked for.
@@ -100,7 +102,9 @@ pub(super) async fn run(context: &Context, options: &Fuzz) -> anyhow::Result<Exi
             description: recorded.description(),
             accepted: &file.accepted,
             time: options.time.map(Duration::from_secs),
+            persists: true,
             reveal: options.evidence.reveal,
+            folder: &options.examples,
         };
         auditor
             .check_layouts(&recorded.recording, &examples)
@@ -144,6 +148,7 @@ pub(super) async fn run(context: &Context, options: &Fuzz) -> anyhow::Result<Exi
         .await?;
     let answer = Answer {
         plugin: recorded.label(),
+        is_circom: audit::is_from_circom(recorded.description()),
         suspicious: !report.passes()
             || freedom
                 .as_ref()
@@ -264,11 +269,16 @@ fn show(answer: &Answer) {
     for finding in &not_searched {
         print::line(format_args!("{}: {finding}", finding.mark()));
     }
+    let padding = if answer.is_circom {
+        String::new()
+    } else {
+        format!(", {} cells are padding", counts.padding)
+    };
     print::line(format_args!(
-        "{}: {} changes to {} values; {} more are pinned by a public input or a constant, {} cells are padding",
-        answer.plugin, counts.changes, counts.values, counts.pinned, counts.padding
+        "{}: {} changes to {} values; {} more are pinned by a public input or a constant{padding}",
+        answer.plugin, counts.changes, counts.values, counts.pinned
     ));
-    if !report.free_cells.is_empty() {
+    if !report.free_cells.is_empty() && !answer.is_circom {
         let regions = report
             .free_cells
             .iter()
@@ -319,7 +329,14 @@ fn show(answer: &Answer) {
         ));
     }
     if !answer.suspicious {
+        let has_open_example = report
+            .judgements()
+            .iter()
+            .any(|it| it.verdict == aureole_audit::Verdict::NotForged);
         print::line(match not_searched.is_empty() {
+            true if report.undecided || has_open_example => {
+                "undecided: the solver gave up a question, and the other rules found nothing; --time SECONDS lets it try longer"
+            }
             true => {
                 "nothing suspicious around these inputs; this search does not find every missing constraint"
             }

@@ -140,7 +140,9 @@ async fn search(
         description,
         accepted: &file.accepted,
         time: Some(audit::SHORT_TIME),
+        persists: false,
         reveal: false,
+        folder,
     };
     let (mut reports, mut known) = (Vec::new(), Report::default());
     known.findings = hazards::of_gadgets(unsound);

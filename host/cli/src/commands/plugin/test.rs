@@ -178,6 +178,7 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
     }
     let warnings = Vec::from_iter(warnings.into_iter().chain(suspicions));
     let key = match &built {
+        None if super::audit::is_from_circom(&bench.description) => None,
         None => Some(Comparison::skipped(
             "that needs the folder of a port, not a component's file",
         )),

@@ -19,6 +19,10 @@ pub(crate) struct AuditFile {
 // === impl AuditFile ===
 
 impl AuditFile {
+    pub(crate) fn folder(&self) -> &Path {
+        self.path.parent().unwrap_or(&self.path)
+    }
+
     /// Reads the file in a folder. A missing file accepts nothing.
     pub(crate) fn read(folder: &Path) -> anyhow::Result<Self> {
         let path = folder.join(Accepted::FILE);

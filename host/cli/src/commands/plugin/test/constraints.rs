@@ -24,7 +24,9 @@ pub(super) async fn search(
         description: &bench.description,
         accepted: &file.accepted,
         time: Some(SHORT_TIME),
+        persists: false,
         reveal,
+        folder: file.folder(),
     };
     let (mut reports, mut warnings) = (Vec::new(), Vec::new());
     let mut fails = false;
@@ -93,6 +95,9 @@ pub(super) fn summary(report: &Report) -> &'static str {
         }
         Some(_) => {
             ", but the circuit may lack a constraint: mend it, or accept the warning with `aureole plugin fuzz`"
+        }
+        None if report.finished && report.undecided => {
+            "; the search for a forged proof is undecided"
         }
         None if report.finished => "",
         None => ", but the search for missing constraints is unfinished",
