@@ -3,6 +3,9 @@
 // @ts-check
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { fileURLToPath } from "node:url";
 
 import { Browser, NARROW, PATIENCE } from "./browser.mjs";
@@ -96,6 +99,8 @@ const STORIES = {
     }
 
     for (const pid of workers) process.kill(pid, "SIGKILL");
+    await row(/gone last seen/).waitFor();
+    await page.reload();
     await row(/gone last seen/).waitFor();
     const { id: task } = await api("POST", "tasks", { plugin: "range", input: { value: 30, lo: 1, hi: 100, blinding: "7" } });
     const first = await leaderSeenBy("1");
@@ -199,8 +204,7 @@ const STORIES = {
     await row("revoked").waitFor();
     await lacks("in 30 d");
     await browser.goto("#/audit", "Audit trail");
-    assert.deepEqual(await page.getByRole("cell", { name: /^Tenant / }).allTextContents(),
-      ["Tenant changed", "Tenant changed", "Tenant changed", "Tenant suspended", "Tenant created"]);
+    assert.equal(await page.getByRole("cell", { name: "Tenant's settings saved" }).count(), 5);
     await browser.goto("#/webhooks", "Webhooks");
     await sees("Webhooks are off");
     await lacks(/Create one|New webhook/);
@@ -361,6 +365,101 @@ const STORIES = {
     await press("Add");
     assert.deepEqual(await page.locator(".item label").allTextContents(), ["leaves 0", "leaves 1", "leaves 2"]);
     assert.deepEqual(await values("leaves 0"), [second]);
+  },
+
+  /** Each press has a result in view, also on a phone. */
+  async results() {
+    await page.setViewportSize({ width: 360, height: 480 });
+    await logIn("#/plugins/range");
+    await type({ value: " 70 ", lo: "1", hi: "50", blinding: " 7 " });
+    await press("Prove");
+    const wrong = page.locator(".wrong[data-fault]");
+    await wrong.waitFor();
+    const { y } = await wrong.boundingBox();
+    assert.ok(y >= 0 && y < 480, `the message is at ${y}`);
+
+    await type({ value: "" });
+    await press("Write JSON");
+    await field("Input as JSON").fill('{"value": 30, "lo": 1, "hi": 100, "blinding": "8"}');
+    await page.getByText("Options").click();
+    await type({ Labels: "order = 7" });
+    await press("Prove");
+    await page.waitForURL(/#\/tasks\/tsk_/);
+    assert.deepEqual((await api("GET", `tasks/${page.url().split("/").at(-1)}`)).labels, { order: "7" });
+
+    await browser.goto("#/tasks", "Tasks");
+    await field("State").press("ArrowDown");
+    assert.ok(await field("State").evaluate((/** @type {Element} */ it) => it === document.activeElement));
+    assert.ok(page.url().endsWith("#/tasks"));
+
+    await api("PUT", "admin/tenants/acme", { quotas: {} });
+    await browser.goto("#/tenants/acme", "acme");
+    await press("Save");
+    await sees("Nothing was changed.");
+    const suspended = page.getByLabel("Suspended");
+    await suspended.check();
+    await api("PUT", "admin/tenants/acme", { suspended: true });
+    await page.locator(".heading").getByText("suspended").waitFor();
+    await suspended.uncheck();
+    await press("Save");
+    await sees("Suspended is now on.");
+    await press("Save");
+    await sees("Saved.");
+    assert.equal((await api("GET", "admin/tenants/acme")).suspended, false);
+
+    const [first, { secret: own }] = [page, await api("POST", "admin/keys", { tenant: "acme", role: "admin" })];
+    lookAt(await context.newPage());
+    await page.goto(`${url}/console#/tenants/acme`);
+    await type({ Key: "aur_wrong" });
+    await press("Log in");
+    await sees("your tenant may be suspended");
+    await lacks("Authorization");
+    await logIn("#/tenants/acme", url, own);
+    await page.getByLabel("Suspended").check();
+    await press("Save");
+    await sees("Suspend your own tenant?");
+    await press("Go back");
+    await press("Log out");
+    lookAt(first);
+    await sees("you have logged out in another tab");
+  },
+
+  /** Its further argument is a port to which webhooks may go. */
+  async deliveries() {
+    const [port, statuses] = [Number(process.argv[3]), /** @type {number[]} */ ([])];
+    let status = 500;
+    const receiver = createServer((_, answer) => {
+      statuses.push(status);
+      answer.writeHead(status).end();
+    });
+    await once(receiver.listen(port, "127.0.0.1").unref(), "listening");
+    const { id } = await api("POST", "webhooks", { url: `http://127.0.0.1:${port}/` });
+    await api("POST", "tasks", { plugin: "range", input: { value: 30, lo: 1, hi: 100, blinding: "7" } });
+    await logIn(`#/webhooks/${id}`);
+    const again = row("pending").getByRole("button", { name: /^Send again/ });
+    await again.click();
+    await sees("is being sent again");
+    status = 204;
+    await page.getByRole("button", { name: /^Send again/ }).click();
+    await row("delivered").waitFor();
+    const [, , , attempts, last] = await row("delivered").getByRole("cell").allInnerTexts();
+    assert.ok(Number(attempts) > statuses.lastIndexOf(500) && statuses[0] === 500 && Number(attempts) > 1, `${attempts} of ${statuses}`);
+    assert.notEqual(last, "–");
+    receiver.closeAllConnections();
+  },
+
+  /** Its further arguments are the command that imports the ceremony. */
+  async ceremony() {
+    await logIn("#/plugins/wide");
+    await sees("waits for its ceremony's parameters");
+    await sees("ceremony.missing");
+    assert.equal((await api("GET", "plugins/wide")).lints[0].code, "lint.waits_for_ceremony");
+    execFileSync(process.argv[3], process.argv.slice(4));
+    await sees("The proof reveals");
+    assert.ok((await api("GET", "plugins/wide")).default_circuit);
+    await field("values").fill(JSON.stringify(Array(300).fill("3")));
+    await press("Check");
+    await sees("The input satisfies the circuit");
   },
 
   async plain() {

@@ -137,6 +137,53 @@ async fn a_tasks_page_vouches_for_no_strangers_circuit_and_names_no_anonymous_ta
 }
 
 #[tokio::test]
+async fn each_press_has_a_result_in_view_that_is_true() -> anyhow::Result<()> {
+    truth_of_a_node("results").await
+}
+
+#[tokio::test]
+async fn a_failed_delivery_is_sent_again_and_counts_all_its_attempts() -> anyhow::Result<()> {
+    let port = aureole_servers::free_port()?.to_string();
+    let node = Node::start_with(Options {
+        config: WEBHOOKS.replace("[9]", &format!("[{port}]")),
+        ..Options::default()
+    })?;
+    let node = node.having(&["range"]).await?;
+    truth(node.url(), &["deliveries", &port]).await
+}
+
+#[tokio::test]
+async fn a_plugin_waits_for_its_ceremony_and_then_gets_a_form_for_300_values() -> anyhow::Result<()>
+{
+    let node = Node::start_with(Options {
+        own_params: true,
+        ..Options::default()
+    })?;
+    let folder = tempfile::tempdir()?;
+    let source = folder.path().join("wide.circom");
+    fs::write(&source, "pragma circom 2.1.5; template Wide() { signal input values[300]; signal output squares[300];
+        for (var i = 0; i < 300; i++) squares[i] <== values[i] * values[i]; } component main = Wide();")?;
+    aureole_tests::circom::Compiler::USUAL.compile(&source, &["--prime", "bls12381"])?;
+    aureole_tests::cli::aureole(None, folder.path(), ["plugin", "build", "wide.r1cs"])?.text()?;
+    node.upload(fs::read(folder.path().join("wide.wasm"))?)
+        .await?;
+    let file =
+        aureole_tests::midnight::shipped("midnight-transient-crypto", "static/bls_midnight_2p14")?;
+    let params = format!(
+        "AUREOLE_PARAMS_DIR={}",
+        node.data_dir().join("params").display()
+    );
+    let [program, file] = [aureole_tests::binary()?, file].map(|path| path.display().to_string());
+    truth(
+        node.url(),
+        &[
+            "ceremony", "env", &params, &program, "params", "import", &file,
+        ],
+    )
+    .await
+}
+
+#[tokio::test]
 async fn without_tls_the_key_is_sent_only_if_the_user_says_so() -> anyhow::Result<()> {
     truth_of_a_node("plain").await
 }

@@ -48,6 +48,17 @@ export const forget = () => {
   sessionStorage.clear();
 };
 
+// A tab that this one has opened has a copy of the key.
+const logouts = new BroadcastChannel("aureole.logout");
+logouts.onmessage = () => {
+  if (key) refused(new Problem({ code: "console.logout", title: "you have logged out in another tab" }));
+};
+
+export const logOut = () => {
+  forget();
+  logouts.postMessage(null);
+};
+
 export const forgetRequests = () => unanswered.clear();
 
 // Registers a function to call when the node no longer accepts the key.

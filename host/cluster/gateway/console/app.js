@@ -1,7 +1,7 @@
 // The console's entry point: login, navigation, and the life of a page. The fragment of the URL
 // (`#/tasks/tsk_...`) names the page. Browsers do not send fragments, and no URL ever contains a key.
 
-import { forget, forgetRequests, get, hasKey, health, isFinal, onRefused } from "./api.js";
+import { forget, forgetRequests, get, hasKey, health, isFinal, logOut, onRefused } from "./api.js";
 import { h, put } from "./dom.js";
 import { updateTimes, when } from "./format.js";
 import { liveFacts, TICK } from "./live.js";
@@ -158,7 +158,7 @@ const know = (found) => {
 };
 
 const leave = () => {
-  forget();
+  logOut();
   discardDrafts();
   me = undefined;
   ending.abort();
@@ -170,6 +170,7 @@ onRefused((problem) => {
   // The login form shows its own refusal.
   if (main.querySelector(".login")) return;
   forget();
+  if (problem.code === "console.logout") discardDrafts();
   me = undefined;
   ending.abort();
   showLogin(problem);

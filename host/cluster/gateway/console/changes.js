@@ -8,19 +8,21 @@ import { call, Problem, tagged } from "./api.js";
 /**
  * Sends only the user's changes, on top of the current document. If another user has changed one of the same fields, it
  * sends nothing and throws a conflict. `shown` then has the current value, so that a second attempt replaces it.
+ * Returns whether there was a change to send.
  * @template Document
  * @param {object} form
  * @param {string} form.path The document's path.
  * @param {string} [form.target] The path that takes the change, if it is another one.
  * @param {Values} form.shown The values that the user started from.
  * @param {Values} form.typed
+ * @param {Set<string>} [form.edited] Fields that count as changed even if they have their first value again.
  * @param {(current: Document) => Values} form.valuesOf
  * @param {(changed: string[], current: Document) => object} form.request
  * @param {AbortSignal} signal
  */
-export const saveChanges = async ({ path, target = path, shown, typed, valuesOf, request }, signal) => {
-  const changed = Object.keys(typed).filter((name) => typed[name] !== shown[name]);
-  if (changed.length === 0) return;
+export const saveChanges = async ({ path, target = path, shown, typed, edited, valuesOf, request }, signal) => {
+  const changed = Object.keys(typed).filter((name) => typed[name] !== shown[name] || edited?.has(name));
+  if (changed.length === 0) return false;
   const { document, tag } = await tagged(path, signal);
   const current = valuesOf(document);
   const conflicts = changed.filter((name) => current[name] !== shown[name] && current[name] !== typed[name]);
@@ -31,4 +33,6 @@ export const saveChanges = async ({ path, target = path, shown, typed, valuesOf,
   }
   await call("PUT", target, { text: JSON.stringify(request(changed, document)), headers: { "if-match": tag }, signal });
   Object.assign(shown, typed);
+  edited?.clear();
+  return true;
 };

@@ -38,8 +38,8 @@ export const prose = (text) => (typeof text === "string" && text.includes("`")
   ? h("span", {}, text.split(/`([^`]+)`/).map((part, at) => (at % 2 === 1 ? h("code", {}, part) : part)))
   : text);
 
-// Identifies a control across redraws.
-const trait = (element) => [element.localName, element.id, element.getAttribute("href"), element.getAttribute("aria-label"), element.matches("a, button") && element.textContent].join("\n");
+// Identifies a control across redraws. The rows of a list have equal controls, and begin with a link of their own.
+const trait = (element) => [element.closest("tr")?.querySelector("a")?.getAttribute("href"), element.localName, element.id, element.getAttribute("href"), element.getAttribute("aria-label"), element.matches("a, button") && element.textContent].join("\n");
 
 // Replaces an element's children. It restores the focus and the horizontal scroll position of tables.
 export const put = (parent, ...children) => {
@@ -49,8 +49,12 @@ export const put = (parent, ...children) => {
   const made = document.createDocumentFragment();
   fill(made, children);
   parent.replaceChildren(made);
-  if (focused !== undefined)
-    [...parent.querySelectorAll(active.localName)].find((each) => trait(each) === focused)?.focus({ preventScroll: true });
+  if (focused !== undefined) {
+    const again = [...parent.querySelectorAll(active.localName)].find((each) => trait(each) === focused);
+    // If the control is gone, the next Tab goes on from its place.
+    if (!again) parent.tabIndex = -1;
+    (again ?? parent).focus({ preventScroll: true });
+  }
   for (const [label, left] of scrolled) {
     const again = [...parent.querySelectorAll(".scroll")].find((each) => each.getAttribute("aria-label") === label);
     if (again) again.scrollLeft = left;

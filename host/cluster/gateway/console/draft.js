@@ -82,6 +82,8 @@ export const inputDraft = (schema, hasDefaults, labels) => {
   };
   const turn = (/** @type {boolean} */ toText) => {
     [asForm.hidden, asText.hidden] = [toText, !toText];
+    // A hidden field that is required would stop the form, without a word.
+    for (const control of asForm.querySelectorAll("input")) control.disabled = toText;
     toggle.textContent = toText ? "Use the form" : "Write JSON";
   };
   const changed = () => element.dispatchEvent(new Event("input", { bubbles: true }));
@@ -188,7 +190,7 @@ export const inputDraft = (schema, hasDefaults, labels) => {
       reuse.hidden = !isReused();
     },
     discard,
-    mark: (/** @type {string | undefined} */ pointer) => { if (asText.hidden) form.mark(pointer); },
+    mark: (/** @type {string | undefined} */ pointer, /** @type {string | undefined} */ message = undefined) => { if (asText.hidden) form.mark(pointer, message); },
     clear: () => form.clear(),
   };
 };

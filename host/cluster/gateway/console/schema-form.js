@@ -118,7 +118,7 @@ const typed = (name, schema, given, required, isNumber) => {
   });
   resets.set(control, reset);
   const text = (missing) => {
-    const value = isNumber ? control.value.trim() : control.value;
+    const value = isNumber || patternInWords(schema.pattern ?? "") ? control.value.trim() : control.value;
     if (value === "" && (!required || isNumber)) return required ? missing : undefined;
     // An invalid number is sent as a string, so that the node reports the error with its path.
     return isNumber && /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/.test(value) ? value : JSON.stringify(value);
@@ -144,6 +144,9 @@ const rename = (element, from, to) => {
 };
 
 const listed = (name, schema, given, context) => {
+  // A form cannot show so many fields.
+  if (schema.minItems > ITEMS_MAX || given?.length > ITEMS_MAX) return raw(name, schema, given);
+  const isFixed = schema.minItems !== undefined && schema.minItems === schema.maxItems;
   const items = [];
   const place = h("div", { class: "items" });
   const least = Math.min(schema.minItems ?? 0, ITEMS_MAX);
@@ -159,7 +162,7 @@ const listed = (name, schema, given, context) => {
     place.querySelector("input, button")?.focus();
   };
   const show = () => put(place, items.map((item, index) => h("div", { class: "item" }, item.element,
-    button("Remove", () => remove(index), "small", { "aria-label": `Remove ${title.data} ${index}` }))));
+    !isFixed && button("Remove", () => remove(index), "small", { "aria-label": `Remove ${title.data} ${index}` }))));
   const add = (value) => {
     if (items.length >= most) return;
     const inner = schema.prefixItems?.[items.length] ?? schema.items ?? {};
@@ -169,13 +172,13 @@ const listed = (name, schema, given, context) => {
   const start = Array.isArray(given) ? given.slice(0, most) : [];
   for (let index = 0; index < Math.max(least, start.length); index += 1) add(start[index]);
   const more = button("Add", () => { add(); changed(); items.at(-1)?.element.querySelector("input, select, textarea")?.focus(); }, "small");
-  const element = h("fieldset", {}, h("legend", {}, title), schema.description && h("p", { class: "hint" }, prose(schema.description)), place, more);
+  const element = h("fieldset", {}, h("legend", {}, title), schema.description && h("p", { class: "hint" }, prose(schema.description)), place, !isFixed && more);
   const text = (missing) => `[${items.map((item) => item.text(missing) ?? "null").join(",")}]`;
   const example = () => {
     if (items.length === 0) add();
     items.forEach((item) => item.example?.());
   };
-  const at = (rest) => items[Number(rest[0])]?.at?.(rest.slice(1)) ?? element;
+  const at = (rest) => items[rest[0]]?.at?.(rest.slice(1)) ?? items[rest[0]]?.element ?? element;
   return { element, text, example, at };
 };
 
@@ -268,17 +271,25 @@ const node = (name, written, given, required, context) => {
 
 // Builds the form for a schema. `text` returns its JSON, with its argument in place of a missing number.
 // `example` fills the empty fields, `reset` gives all text fields but one their starting value and returns the new
-// values by the old ones, and `mark` highlights the field at an error's JSON pointer.
+// values by the old ones, and `mark` highlights the field at an error's JSON pointer, with its message.
 // `labels` names a badge for each field at the top.
 export const schemaForm = (schema, given, labels) => {
   const made = node("input", schema ?? {}, given, true, { root: schema ?? {}, depth: 0, top: true, labels });
-  const mark = (pointer) => {
+  const mark = (pointer, message) => {
     const parts = (pointer ?? "").split("/").slice(1).map((part) => part.replaceAll("~1", "/").replaceAll("~0", "~"));
     const found = made.at?.(parts);
-    found?.classList.add("wrong");
-    found?.querySelector("input, select, textarea")?.focus();
+    // An error of the whole input is no field's.
+    if (!found || found === made.element) return;
+    found.classList.add("wrong");
+    // The style sheet shows it. The page's own box has the same text for screen readers.
+    if (message) found.dataset.fault = message;
+    found.querySelector("input, select, textarea")?.focus({ preventScroll: true });
+    found.scrollIntoView({ block: found.localName === "fieldset" ? "nearest" : "center" });
   };
-  const clear = () => made.element.querySelectorAll(".wrong").forEach((each) => each.classList.remove("wrong"));
+  const clear = () => made.element.querySelectorAll(".wrong").forEach((each) => {
+    each.classList.remove("wrong");
+    delete each.dataset.fault;
+  });
   const reset = (kept) => {
     const replaced = new Map();
     for (const control of made.element.querySelectorAll("input, textarea")) {

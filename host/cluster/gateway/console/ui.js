@@ -87,17 +87,26 @@ export const copyable = (name, content, kind) => {
 
 export const link = (text, place) => h("a", { href: `#/${place}` }, text);
 
+// The API advises programs. These codes need other words for a person at a page.
+const ADVICE = {
+  "access.unauthenticated": "Check that you have copied the whole key. If so, ask your administrator: the key may have ended, or your tenant may be suspended.",
+  "request.id": "Check the name or the id. A tenant's name has only lower-case letters, digits and dashes.",
+};
+
+// A text without its clauses about HTTP headers, which the page sets by itself.
+const forPeople = (text) => text.split(/(?<=[.;]) /).filter((clause) => !/Authorization: Bearer|Idempotency-Key|Retry-After/i.test(clause)).join(" ").replace(/;$/, ".");
+
 // An error of the API: what is wrong, where, and what to do.
 export const problemBox = (problem) => {
   const body = problem.body ?? { code: "console.fault", title: "an error in this page", detail: String(problem?.message ?? problem) };
   const advice = h("p", { class: "advice" });
   if (body.code && !body.code.startsWith("console."))
-    explained(body.code).then((code) => { if (code) put(advice, h("strong", {}, "What to do: "), prose(code.what_to_do)); });
+    explained(body.code).then((code) => { if (code) put(advice, h("strong", {}, "What to do: "), prose(ADVICE[body.code] ?? (forPeople(code.what_to_do) || "Try again in a moment."))); });
   else if (body.code === "console.network") put(advice, h("strong", {}, "What to do: "), "Check that the node is running and that this browser can reach it, then try again.");
   else if (body.code === "console.verifier") put(advice, h("strong", {}, "What to do: "), "Download the proof file, and run ", h("code", {}, "aureole verify FILE"), ".");
   return h("div", { class: "problem", role: "alert" },
     h("p", {}, h("strong", {}, prose(body.title ?? "refused")), " ", h("code", {}, body.code ?? "")),
-    body.detail && body.detail !== body.title && h("p", {}, prose(body.detail)),
+    body.detail && body.detail !== body.title && h("p", {}, prose(forPeople(body.detail))),
     body.path && h("p", {}, "At ", h("code", {}, body.path)),
     advice,
     body.task && h("p", {}, "The task: ", link(h("code", {}, body.task), `tasks/${body.task}`)),
@@ -113,6 +122,8 @@ export const doing = async (control, place, act) => {
     return await act();
   } catch (problem) {
     put(place, problemBox(problem));
+    // A form has put the message beside its wrong field.
+    if (!document.activeElement?.closest(".wrong")) place.scrollIntoView({ block: "nearest" });
     return undefined;
   } finally {
     control.disabled = false;
@@ -127,7 +138,7 @@ export const answering = async (control, place, act) => {
     put(place);
   }, { once: true });
   const result = await doing(control, place, act);
-  if (result && isCurrent) put(place, result);
+  if (result && isCurrent) put(place, result).scrollIntoView({ block: "nearest" });
 };
 
 // The text of a field that must not be empty.
@@ -159,7 +170,8 @@ export const dialog = (title, make, isKept = () => false) => {
     // Browsers do not let a page refuse a second Escape.
     if (isKept()) return box.showModal();
     box.remove();
-    if (opener?.isConnected) opener.focus();
+    if (opener?.isConnected) opener.focus({ preventScroll: true });
+    else if (document.activeElement === document.body) document.querySelector("h1")?.focus({ preventScroll: true });
   });
   document.body.append(box);
   box.showModal();

@@ -56,7 +56,7 @@ const proveForm = (prover, draft, left) => [
       return proved(`${prover.name}-proof.json`, file);
     } catch (error) {
       const { path } = /** @type {AureoleError} */ (error);
-      if (path) draft.mark(path);
+      if (path) draft.mark(path, Object(error).message);
       throw error;
     }
   }, draft.mayProve),

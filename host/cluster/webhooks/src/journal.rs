@@ -60,6 +60,16 @@ struct RetryState {
     due: Instant,
 }
 
+// === impl RetryState ===
+
+impl RetryState {
+    /// Makes the event due now, with all its time before it is given up. Its attempts still count.
+    fn renew(&mut self) {
+        (self.since, self.due) = (Instant::now(), Instant::now());
+        self.progress.next_at = self.progress.last.at;
+    }
+}
+
 // === impl Journal ===
 
 impl Journal {
@@ -147,13 +157,26 @@ impl Journal {
     pub(crate) fn again(&mut self, webhook: WebhookId, task: TaskId) {
         if let Some(receiver) = self.receivers.get_mut(&webhook) {
             receiver.paused_until = None;
-            receiver.events.remove(&task);
+            receiver
+                .events
+                .get_mut(&task)
+                .into_iter()
+                .for_each(RetryState::renew);
         }
     }
 
     /// Forgets what a receiver failed at: it answers again.
     pub(crate) fn recovered(&mut self, webhook: WebhookId) {
-        self.receivers.remove(&webhook);
+        if let Some(Receiver { mut events, .. }) = self.receivers.remove(&webhook) {
+            events.values_mut().for_each(RetryState::renew);
+            self.receivers.insert(
+                webhook,
+                Receiver {
+                    events,
+                    ..Receiver::default()
+                },
+            );
+        }
     }
 
     /// Forgets an event that is given up.

@@ -84,11 +84,19 @@ function answer({ outcome, reason, trust, first_party, published }) {
   return element(section, element("h2", "Verified"), ...claims, element("p", holds));
 }
 
+/** @type {string[] | undefined} Those of the chosen ballot. */
+let options;
+
 /** @param {Verdict} verdict */
-function values({ outcome, inputs }) {
+function values({ outcome, inputs, published }) {
+  // The verifier has compared the vote with this ballot, whose scope covers its options.
+  const optionOf = (/** @type {string} */ name, /** @type {string} */ text) => {
+    const option = name === "message" && published === "matches" && options?.[Number(text) - 1];
+    return option ? `${text}: ${option}` : text;
+  };
   const each = inputs.flatMap((input, index) => [
     inputs.length > 1 && element("h3", `Input ${index + 1} of ${inputs.length}`),
-    table(input.map(({ name, signal, values }) => [signal ?? name, values.join(", ")])),
+    table(input.map(({ name, signal, values }) => [signal ?? name, optionOf(name, values.join(", "))])),
   ]);
   return element("section", element("h2", outcome === "verified" ? "Proved values" : "Values in the file, not verified"), ...each);
 }
@@ -133,7 +141,7 @@ function sendersWords({ sender, first_party, receipt, attachment }) {
  * @param {(Node | false)[]} parts
  */
 function show(state, ...parts) {
-  byId("result").replaceChildren(element("div", element("p.quiet", `File: ${chosen?.name}`), ...parts));
+  byId("result").replaceChildren(element("div", element("p.quiet", chosen && `File: ${chosen.name}`), ...parts));
   byId("result").dataset.state = state;
 }
 
@@ -177,6 +185,19 @@ async function bytesOf(file) {
   return new Uint8Array(await file.slice(0, FILE_BYTES_MAX + 1).arrayBuffer());
 }
 
+/**
+ * A small file's JSON, if it has any. The verifier does not rely on it.
+ * @param {Blob | undefined} file
+ */
+async function documentOf(file) {
+  const text = file && file.size < 1 << 22 ? await file.text().catch(() => "") : "";
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
 /** @param {number} [maxWork] */
 async function check(maxWork) {
   if (!chosen) return;
@@ -203,6 +224,7 @@ async function check(maxWork) {
   try {
     const file = await bytesOf(chosen.blob);
     const published = await Promise.all(Array.from(byId("published").files ?? [], bytesOf));
+    options = (await documentOf(byId("published").files?.[0]))?.options;
     const keyFiles = await Promise.all(Array.from(byId("key-file").files ?? [], bytesOf));
     const keySizes = keyFiles.length > 0 ? keyFiles.map((bytes) => bytes.length) : null;
     own.postMessage({ packed, recipient: [recipient, published[0]?.length, maxWork, keySizes], files: [...published, ...keyFiles, file] });
@@ -244,13 +266,36 @@ byId("wanted").addEventListener("submit", (event) => {
   if (chosen) check();
   else byId("file").click();
 });
+function keysChanged() {
+  byId("forget-keys").hidden = !byId("key-file").value;
+  if (byId("key-file").value) byId("key-file").closest("details")?.setAttribute("open", "");
+}
+byId("key-file").addEventListener("change", keysChanged);
+byId("forget-keys").addEventListener("click", () => {
+  byId("key-file").value = "";
+  keysChanged();
+  check();
+});
 window.addEventListener("dragover", (event) => event.preventDefault());
-window.addEventListener("drop", (event) => {
+window.addEventListener("drop", async (event) => {
   if (!event.dataTransfer?.files.length) return;
   event.preventDefault();
   const { files } = event.dataTransfer;
-  if (event.target !== byId("published") && !["published.json", "ballot.json"].includes(files[0].name)) return choose(files[0]);
-  byId("published").files = files;
+  // Only the field for key files makes a key trusted: a file that came as a proof must not name its own key.
+  if (event.target === byId("key-file")) {
+    byId("key-file").files = files;
+    keysChanged();
+    return check();
+  }
+  const kept = new DataTransfer();
+  kept.items.add(files[0]);
+  const format = event.target === byId("published") ? "published" : (await documentOf(files[0]))?.format;
+  if (format === "aureole-key/1") {
+    byId("key-file").closest("details")?.setAttribute("open", "");
+    return show("error", element("section.answer.error", element("h2", "That is a key file"), element("p", "If it comes from the circuit's author, choose it under “Or key files” below.")));
+  }
+  if (!["published", "aureole-ballot-1"].includes(format) && !["published.json", "ballot.json"].includes(kept.files[0].name)) return choose(kept.files[0]);
+  byId("published").files = kept.files;
   publishedChanged();
 });
 

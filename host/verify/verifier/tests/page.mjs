@@ -30,6 +30,16 @@ async function give(file) {
   return verdict();
 }
 
+/** Drops a file on the page, under a name that tells nothing. */
+async function drop(/** @type {string} */ name) {
+  const dataTransfer = await page.evaluateHandle((/** @type {string} */ text) => {
+    const dropped = new DataTransfer();
+    dropped.items.add(new File([text], "download.json"));
+    return dropped;
+  }, readFileSync(`${folder}/${name}`, "utf8"));
+  await page.dispatchEvent("body", "drop", { dataTransfer });
+}
+
 /** @param {string} name */
 async function picture(name) {
   for (const width of [390, 1280]) {
@@ -105,11 +115,15 @@ try {
   assert.match(await give(small), /^error: .*key file/s);
   await page.setInputFiles("#key-file", `${folder}/preimage-evm.key.json`);
   assert.match(await give(small), /^verified: .*you named/s);
-  await page.setInputFiles("#key-file", []);
+  await page.getByRole("button", { name: "Remove the key files" }).click();
+  await page.locator('#result[data-state="error"]').waitFor();
+  await drop("preimage-evm.key.json");
+  await page.getByText("That is a key file").waitFor();
 
   assert.match(await give(vector("vote")), /^not_compared: /);
-  await page.setInputFiles("#published", `${folder}/ballot.json`);
-  assert.match(await give(vector("vote")), /^verified: .*published values/s);
+  await drop("ballot.json");
+  await page.locator('#result[data-state="verified"]').waitFor();
+  assert.match(await verdict(), /published values.*message\s+\d+: \S/s);
   await page.setInputFiles("#published", `${folder}/ballot-again.json`);
   assert.match(await verdict(), /^invalid: .*`scope` is .*the ballot has/s);
   assert.deepEqual(complaints, []);

@@ -37,7 +37,8 @@ const tiles = (recent, workers) => {
   const joined = workers?.filter((worker) => worker.joined);
   return h("div", { class: "tiles" },
     tile("Queued", `${number(recent.queued.length)}${recent.moreQueued ? "+" : ""}`, oldest ? ["oldest ", when(oldest.submitted_at)] : "the queue is empty"),
-    tile("Running", number(recent.running.length), joined && `slots: ${joined.reduce((sum, worker) => sum + (worker.slots ?? 0), 0)}`),
+    // The lists of tasks are read at other moments than the slots.
+    tile("Running", number(joined?.reduce((sum, worker) => sum + (worker.leases ?? 0), 0) ?? recent.running.length), joined && `slots: ${joined.reduce((sum, worker) => sum + (worker.slots ?? 0), 0)}`),
     tile("Proofs, last hour", number(done.length), recent.whole ? undefined : "incomplete: there were more"),
     tile("Median latency", span(quantile(totals, 0.5)), `95th percentile ${span(quantile(totals, 0.95))}`),
     tile("Failed, last hour", number(failed.length), proofs.length > 0 ? `${((100 * failed.length) / proofs.length).toFixed(1)}% of all` : undefined, failed.length > 0 ? "bad" : undefined),

@@ -1,6 +1,6 @@
 // The page of one plugin: the form that makes a proof, then description, versions, circuits and sharing.
 
-import { call, get, getPlugin, optional, Problem, remove, withQuery } from "../api.js";
+import { call, get, getPlugin, optional, post, Problem, remove, withQuery } from "../api.js";
 import { saveChanges } from "../changes.js";
 import { h, prose, put } from "../dom.js";
 import { bytes, short, when } from "../format.js";
@@ -54,7 +54,7 @@ const register = (plugin, context) => {
         sessionStorage.setItem(storedAs(plugin), [...new Set([...created(plugin), id])].join(" "));
         context.go(`circuits/${id}`);
       } catch (problem) {
-        form.mark(problem.body?.path);
+        form.mark(problem.body?.path, problem.message);
         throw problem;
       }
     });
@@ -97,15 +97,29 @@ const acts = (plugin, context, again) => {
       async () => { await remove(`plugins/${plugin.digest}`, context.signal); again(); }), "danger"));
 };
 
+const waitsForCeremony = (plugin) => plugin.state === "ready" && plugin.default_params !== undefined && !plugin.default_circuit;
+
 export const show = async (context) => {
   const { signal } = context;
   const mayProve = context.may("admin", "author", "submitter");
   const [head, prove, component, circuits, another, versions, description] = Array.from({ length: 7 }, () => h("div", {}));
   // A name may come to mean another version, and the form belongs to this one.
   let [reference] = context.parts;
+  // A plugin that came before its ceremony gets its circuit at the first use. Each import is worth one attempt.
+  let tried;
+  let obstacle;
+  const withCircuit = async (plugin) => {
+    if (!mayProve || !waitsForCeremony(plugin)) return plugin;
+    const ceremonies = JSON.stringify(await get("ceremonies", signal));
+    if (ceremonies === tried) return plugin;
+    tried = ceremonies;
+    obstacle = await post("circuits?wait=10s", { plugin: plugin.digest }, signal).then((circuit) => circuit.problem, (problem) => problem.body);
+    return getPlugin(reference, signal);
+  };
   const read = async () => {
-    const plugin = await getPlugin(reference, signal);
-    reference = plugin.digest;
+    const found = await getPlugin(reference, signal);
+    reference = found.digest;
+    const plugin = await withCircuit(found);
     const [all, known, standard] = await Promise.all([get("plugins", signal), circuitsOf(plugin, signal),
       mayProve && plugin.state === "ready" && plugin.default_circuit && optional(get(`circuits/${plugin.default_circuit}`, signal))]);
     const key = standard?.state === "ready" ? await get(`circuits/${standard.id}/key`, signal) : undefined;
@@ -130,10 +144,15 @@ export const show = async (context) => {
       ["Uploaded", (each) => when(each.registered_at)],
     ], others, "There are no other versions."));
     // Building the forms again would lose their values.
-    if (state === plugin.state) return;
-    state = plugin.state;
-    put(prove, state === "ready" && mayProve && section("Make a proof", standard ? trial(standard, plugin, context)
-      : [h("p", {}, "Choose the parameters of a circuit first."), register(plugin, context)]));
+    const now = JSON.stringify([plugin.state, plugin.default_circuit, obstacle?.detail]);
+    if (state === now) return;
+    state = now;
+    const hasParams = Object.keys(plugin.params_schema?.properties ?? {}).length > 0;
+    const without = waitsForCeremony(plugin)
+      ? [h("p", { class: "notice" }, "This plugin waits for its ceremony's parameters. The form appears here when they have been imported."),
+        obstacle && problemBox({ body: obstacle }), hasParams && register(plugin, context)]
+      : [h("p", {}, "Choose the parameters of a circuit first."), register(plugin, context)];
+    put(prove, plugin.state === "ready" && mayProve && section("Make a proof", standard ? trial(standard, plugin, context) : without));
     put(another, standard && section("Create another circuit", register(plugin, context)));
     put(description,
       table("Public inputs", [["Public input", (each) => h("code", {}, spelling(each.name, plugin))], ["Meaning", (each) => prose(each.summary), "wide"]], plugin.public_inputs ?? [], "No public inputs."),

@@ -47,7 +47,11 @@ const filter = (context) => {
     event.preventDefault();
     apply();
   });
-  for (const name of ["state", "since", "sort"]) controls[name].addEventListener("change", apply);
+  // Each arrow key changes a selection, so the keyboard applies the filter with its button.
+  let isByKeyboard = false;
+  form.addEventListener("keydown", () => { isByKeyboard = true; });
+  form.addEventListener("pointerdown", () => { isByKeyboard = false; });
+  for (const name of ["state", "since", "sort"]) controls[name].addEventListener("change", () => isByKeyboard || apply());
   return form;
 };
 

@@ -4,7 +4,7 @@ import { get } from "../api.js";
 import { saveChanges } from "../changes.js";
 import { h, put } from "../dom.js";
 import { bytes, number } from "../format.js";
-import { answering, badge, facts, field, heading, meter, section } from "../ui.js";
+import { agreed, answering, badge, facts, field, heading, meter, section } from "../ui.js";
 import { keySection } from "./keys.js";
 
 const REFRESH = 5_000;
@@ -21,7 +21,7 @@ export const usage = (used) => [
     meter("Bytes of inputs", used.queued_bytes, used.quotas.queued_bytes, bytes),
     meter("Bytes of components", used.stored_bytes, used.quotas.stored_bytes, bytes)),
   facts(["Running", number(used.running)], ["Proofs", number(used.proofs)], ["Failed or refused", number(used.failed)],
-    ["Tasks", number(used.tasks)], ["Core-seconds so far", number(used.core_seconds)], ["Inputs so far", bytes(used.input_bytes)], ["Plugins", number(used.plugins)]),
+    ["Tasks of all kinds so far", number(used.tasks)], ["Core-seconds so far", number(used.core_seconds)], ["Inputs so far", bytes(used.input_bytes)], ["Plugins", number(used.plugins)]),
 ];
 
 const valuesOf = (tenant) => ({
@@ -48,26 +48,29 @@ const settings = (path, context, saved) => {
   const suspended = h("input", { type: "checkbox", id: "suspended" });
   const values = () => ({ ...Object.fromEntries(Object.entries(numbers).map(([name, control]) => [name, control.value])), Suspended: suspended.checked ? "on" : "off" });
   const shown = values();
+  const edited = new Set();
+  for (const [name, control] of Object.entries({ ...numbers, Suspended: suspended })) control.addEventListener("input", () => edited.add(name));
   const told = h("div", {});
   const go = h("button", { type: "submit", class: "main" }, "Save");
   const form = h("form", {}, h("div", { class: "grid" },
     field("Weight", numbers.Weight, "Share of the workers when several tenants have queued tasks; the default is 100."),
     QUOTAS.map(([, title]) => field(title, numbers[title], "Empty: only the cluster's limits apply.")),
     h("div", { class: "field" }, h("label", { class: "flag", for: "suspended" }, suspended, " Suspended: its keys are refused"))), h("div", { class: "buttons" }, go), told);
-  form.addEventListener("submit", (event) => {
+  form.addEventListener("submit", async (event) => {
     event.preventDefault();
+    const locksOut = suspended.checked && context.parts[0] === context.me.tenant;
+    if (locksOut && !await agreed("Suspend your own tenant?", "Your key will be refused at once. Only an administrator of another tenant can undo this.", "Suspend it")) return;
     answering(go, told, async () => {
       const typed = values();
-      await saveChanges({ path, shown, typed, valuesOf, request: requestOf(typed) }, context.signal);
+      const isSent = await saveChanges({ path, shown, typed, edited, valuesOf, request: requestOf(typed) }, context.signal);
       await saved();
-      return h("p", { role: "status" }, "Saved.");
+      return h("p", { role: "status" }, isSent ? "Saved." : "Nothing was changed.");
     });
   });
   // Fields that the user has not changed follow the node.
   const follow = (tenant) => {
-    const typed = values();
     for (const [name, value] of Object.entries(valuesOf(tenant))) {
-      if (typed[name] !== shown[name] || value === shown[name]) continue;
+      if (edited.has(name) || value === shown[name]) continue;
       shown[name] = value;
       if (name === "Suspended") suspended.checked = tenant.suspended;
       else numbers[name].value = value;

@@ -13,10 +13,10 @@ const list = (tenants) => table("Tenants", [
   ["Tenant", (tenant) => link(tenant.id, `tenants/${encodeURIComponent(tenant.id)}`)],
   ["State", (tenant) => badge(tenant.suspended ? "suspended" : "ok")],
   ["Weight", (tenant) => number(tenant.weight), "right"],
-  ["Unfinished tasks", (tenant) => number(tenant.quotas.live_tasks), "right"],
-  ["Core-seconds per hour", (tenant) => number(tenant.quotas.core_seconds), "right"],
-  ["Inputs", (tenant) => bytes(tenant.quotas.queued_bytes), "right"],
-  ["Components", (tenant) => bytes(tenant.quotas.stored_bytes), "right"],
+  ["Limit of unfinished tasks", (tenant) => number(tenant.quotas.live_tasks), "right"],
+  ["Limit of core-seconds per hour", (tenant) => number(tenant.quotas.core_seconds), "right"],
+  ["Limit of inputs", (tenant) => bytes(tenant.quotas.queued_bytes), "right"],
+  ["Limit of components", (tenant) => bytes(tenant.quotas.stored_bytes), "right"],
   ["Created", (tenant) => (tenant.created_at ? when(tenant.created_at) : "with the cluster")],
 ], tenants);
 
@@ -43,5 +43,5 @@ export const show = async (context) => {
   const [keys] = await Promise.all([keySection(context),
     context.watch(REFRESH, [place], () => get("admin/tenants", context.signal), (found) => put(place, list(found.tenants)))]);
   return [heading("Tenants", button("New tenant", () => make(context), "main")), place,
-    h("p", { class: "quiet" }, "The columns after the weight are limits. – means that only the cluster's limits apply."), keys.element];
+    h("p", { class: "quiet" }, "– means that only the cluster's limits apply."), keys.element];
 };

@@ -35,7 +35,7 @@ const privacy = (revealed) => (name) => revealed.includes(name) ? "public" : und
 // The fields with their values. They outlive the page, in memory only, so a refusal loses nothing.
 // `sent` has the input of each task that the form has made.
 const draftOf = (circuit, plugin) => ({
-  ...inputDraft(plugin?.input_schema, circuit.id === plugin?.default_circuit, privacy((circuit.public_inputs ?? []).map((each) => each.name))),
+  ...inputDraft(plugin?.input_schema, circuit.id === plugin?.default_circuit, privacy((circuit.public_inputs ?? []).map((each) => spelling(each.name, plugin)))),
   sent: new Map(),
 });
 
@@ -75,6 +75,15 @@ const programs = (target, draft) => {
   return { element, draw };
 };
 
+const labelsOf = (text) => {
+  const pairs = text.split("\n").filter((line) => line.trim()).map((line) => {
+    const [, name, value] = /^([^=]*)=(.*)$/.exec(line) ?? [];
+    if (name === undefined) throw new Problem({ code: "console.field", title: `the label ${line} has no value`, detail: "Write it as name=value." });
+    return [name.trim(), value.trim()];
+  });
+  return pairs.length > 0 ? Object.fromEntries(pairs) : undefined;
+};
+
 // Waits until the plugin has accepted the input. Throws the task's error if it names a field.
 const accepted = async (submitted, signal) => {
   const until = Date.now() + ACCEPT_WAIT;
@@ -94,18 +103,19 @@ export const trial = (circuit, plugin, context) => {
   const told = h("div", {});
   const reveal = h("input", { type: "checkbox", id: fresh("reveal") });
   const priority = choice(PRIORITIES.map((value) => [value, value === "5" ? "5, default" : value]), "5");
+  const labels = h("textarea", { rows: 2, spellcheck: "false", placeholder: "order=7" });
   // `act` gets the request's text and its input.
   const send = (control, more, act) => answering(control, told, async () => {
     draft.clear();
     try {
       const input = draft.text();
-      return await act(`${JSON.stringify(more).slice(0, -1)},"input":${input}}`, input);
+      return await act(`${JSON.stringify(more()).slice(0, -1)},"input":${input}}`, input);
     } catch (problem) {
-      draft.mark(problem.body?.path);
+      draft.mark(problem.body?.path, problem.message);
       throw problem;
     }
   });
-  const check = button("Check", () => send(check, { reveal: reveal.checked }, async (text) => {
+  const check = button("Check", () => send(check, () => ({ reveal: reveal.checked }), async (text) => {
     const [found, key] = await Promise.all([call("POST", `circuits/${circuit.id}/check`, { text, signal }), get(`circuits/${circuit.id}/key`, signal)]);
     return report(found, key.revoked, plugin);
   }));
@@ -128,12 +138,12 @@ export const trial = (circuit, plugin, context) => {
   const whole = h("form", { class: "trial", "aria-label": "Try the circuit" }, draft.element,
     h("p", { class: "hint" }, revealed ? `The proof reveals: ${revealed}.` : "The proof has no public inputs.", " The node sees the whole input. ",
       !circuit.inputs && inBrowser(circuit, draft, signal)),
-    h("details", {}, h("summary", {}, "Options"), field("Priority", priority),
+    h("details", {}, h("summary", {}, "Options"), field("Priority", priority), field("Labels", labels, "One on each line, as `name=value`. They find the task again."),
       h("div", { class: "field" }, h("label", { class: "flag", for: reveal.id }, reveal, " Show cell values when a check fails; they can reveal the input"))),
     h("div", { class: "buttons" }, prove, check), told);
   whole.addEventListener("submit", async (event) => {
     event.preventDefault();
-    if (await draft.mayProve()) send(prove, { circuit: circuit.id, priority: Number(priority.value) }, submit);
+    if (await draft.mayProve()) send(prove, () => ({ circuit: circuit.id, priority: Number(priority.value), labels: labelsOf(labels.value) }), submit);
   });
   const request = programs(circuit.id === plugin?.default_circuit ? { plugin: `${plugin.name}@${plugin.version}` } : { circuit: circuit.id }, draft);
   for (const name of ["input", "change", "click"]) whole.addEventListener(name, request.draw);

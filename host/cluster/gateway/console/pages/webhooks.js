@@ -70,8 +70,9 @@ const deliveryList = (id, deliveries, context, again, told) => table("Deliveries
   ["Last attempt", (each) => [each.last_attempt_at ? when(each.last_attempt_at) : "–",
     each.last_failure && h("span", { class: "quiet" }, ` ${fault(each.last_failure, each.last_status)}`)]],
   ["Next", (each) => (each.next_attempt_at ? when(each.next_attempt_at) : "–")],
-  [unseen("Actions"), (each) => each.state !== "pending" && mayChange(context) && button("Send again", (event) => doing(event.currentTarget, told, async () => {
+  [unseen("Actions"), (each) => (each.state !== "pending" || each.attempts > 0) && mayChange(context) && button("Send again", (event) => doing(event.currentTarget, told, async () => {
     await post(`webhooks/${id}/deliveries/${each.task}/replay`, undefined, context.signal);
+    put(told, h("p", { role: "status" }, `The event of ${short(each.task)} is being sent again.`));
     await again();
   }), "small", { "aria-label": `Send again the event of ${each.task}` })],
 ], deliveries, "No recent deliveries, and no waiting events.");
@@ -83,7 +84,7 @@ const answerOf = (found) => h("p", { role: "status", class: `verdict ${found.del
 export const one = async (context) => {
   const { signal } = context;
   const id = encodeURIComponent(context.parts[0]);
-  const [head, log, told, answer] = Array.from({ length: 4 }, () => h("div", {}));
+  const [head, log, told, answer, replayed] = Array.from({ length: 5 }, () => h("div", {}));
   let previousUntil;
   const read = () => Promise.all([get(`webhooks/${id}`, signal), get(`webhooks/${id}/deliveries`, signal)]);
   const { again } = await context.watch(REFRESH, [head, log], read, ([webhook, { deliveries, more }]) => {
@@ -92,7 +93,7 @@ export const one = async (context) => {
       ["Created", when(webhook.created_at)], ["Waiting", number(webhook.pending)],
       ["Disabled", webhook.disabled_at && ["since ", when(webhook.disabled_at), ": the receiver answered 410 Gone. A delivered test event enables the webhook again."]],
       ["Missed", webhook.missed > 0 ? `${number(webhook.missed)}, because too many events were waiting` : "none"]));
-    put(log, deliveryList(id, deliveries, context, () => again(), told), more && h("p", { class: "quiet" }, "More events are waiting."));
+    put(log, deliveryList(id, deliveries, context, () => again(), replayed), more && h("p", { class: "quiet" }, "More events are waiting."));
   });
   const test = button("Send a test event", async () => {
     put(answer);
@@ -114,5 +115,5 @@ export const one = async (context) => {
   });
   const end = button("Delete", () => ask("Delete this webhook?", "It sends no more events, and waiting ones are dropped.", "Delete",
     async () => { await remove(`webhooks/${id}`, signal); context.go("webhooks"); }), "danger");
-  return [heading("Webhook"), told, head, mayChange(context) && h("div", { class: "buttons" }, test, rotate, end), answer, section("Deliveries", log)];
+  return [heading("Webhook"), head, mayChange(context) && h("div", { class: "buttons" }, test, rotate, end), told, answer, section("Deliveries", replayed, log)];
 };

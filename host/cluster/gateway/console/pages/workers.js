@@ -7,13 +7,15 @@ import { ask, badge, button, facts, heading, healthChecks, section, table } from
 
 const REFRESH = 3_000;
 
-// The node lists only connected and quarantined workers, so the page remembers the others that it has seen.
+// The node lists only connected and quarantined workers, so the tab remembers the others that it has seen.
 const GONE_KEPT = 3_600_000;
-const seen = new Map();
+const STORED = "aureole.workers";
 
 const withGone = (workers) => {
+  const seen = new Map(JSON.parse(sessionStorage.getItem(STORED) ?? "[]"));
   for (const worker of workers) seen.set(worker.name, Date.now());
   for (const [name, at] of seen) if (Date.now() - at > GONE_KEPT) seen.delete(name);
+  sessionStorage.setItem(STORED, JSON.stringify([...seen]));
   const gone = [...seen].filter(([name]) => !workers.some((worker) => worker.name === name));
   return [...workers, ...gone.map(([name, at]) => ({ name, seen_at: new Date(at).toISOString() }))];
 };
