@@ -125,10 +125,7 @@ async fn it_proves_beside_the_check_and_a_wrong_witness_gets_its_report_and_no_p
         .task(&wrong.id, std::time::Duration::from_secs(60))
         .await?;
     let code = wrong.error.as_ref().map(|it| it.code());
-    assert_eq!(
-        (code, wrong.attempts.len()),
-        (Some("witness.unsatisfied"), 1)
-    );
+    assert_eq!((code, wrong.attempts.len()), (Some("witness.lookup"), 1));
     prove(&node, power(4)).await?;
     assert_eq!(proofs(&node)?, [2, 0]);
     Ok(())
