@@ -312,3 +312,23 @@ fn a_remainder_of_four_limbs_is_forged_in_the_time_that_the_author_gives() -> an
     assert_says(&said, &["in Main can take another value", "= forged:"]);
     Ok(())
 }
+
+#[test]
+fn a_public_root_that_is_never_compared_with_its_hash_is_reported() -> anyhow::Result<()> {
+    let user = User::alone()?;
+    let root = "7853200120776062878684798364095072458815029376092732009249414926327459813530";
+    let input = json!({"leaf": 1, "sibling": 2, "root": root});
+    user.write("input.json", input.to_string())?;
+    for (mend, code) in [("hash === root;", 0), ("", 1)] {
+        let text = format!(
+            "pragma circom 2.1.5; {INCLUDES} template Main() {{ signal input root, leaf, sibling;
+             signal hash <== Poseidon(2)([leaf, sibling]); signal square <== root * root; {mend} }}
+             component main {{public [root]}} = Main();"
+        );
+        Compiler::USUAL.compile(&user.write("main.circom", text)?, &[])?;
+        user.run("plugin build main.r1cs")?.text()?;
+        let output = user.run("plugin fuzz main.wasm --input input.json")?;
+        assert_eq!(output.code, Some(code), "{output:?}");
+    }
+    Ok(())
+}

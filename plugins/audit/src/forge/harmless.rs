@@ -54,7 +54,11 @@ impl<F: Field> Context<'_, F> {
             are_all_fixed &= solver.value(class).is_some()
                 || (!self.cells.classes[class].is_public && solver.is_idle(class)?);
         }
-        let follows = |cell: &FoundCell| {
+        // A large public input that equals a computed value without a constraint is a forgotten `===`.
+        let is_claim = |leaf: &usize| holders.is_public[*leaf] && survey.is_large(*leaf);
+        let claims = (0..holders.of_leaf.len()).filter(is_claim);
+        let claims = Vec::from_iter(claims.filter_map(|leaf| survey.numbers[leaf]));
+        let follows = |rule: &str, cell: &FoundCell| {
             let kind = match cell.kind {
                 "advice" => ColumnKind::Advice,
                 "instance" => ColumnKind::Instance,
@@ -62,6 +66,9 @@ impl<F: Field> Context<'_, F> {
             };
             let index = cell.column;
             let class = self.cells.class_of((Column { kind, index }, cell.row));
+            if ["apart", "untied"].contains(&rule) && claims.contains(&honest[class]) {
+                return false;
+            }
             class == CONSTANT || (solver.value(class).is_some() && !chosen.contains(&class))
         };
         report.findings.retain(|finding| {
@@ -71,7 +78,11 @@ impl<F: Field> Context<'_, F> {
                 && finding.forgery.is_none()
                 && finding.example.as_ref() == Some(&example.name)
                 && is_whole
-                && finding.places.iter().flatten().all(follows);
+                && finding
+                    .places
+                    .iter()
+                    .flatten()
+                    .all(|it| follows(finding.rule, it));
             !is_harmless
         });
         Ok(())

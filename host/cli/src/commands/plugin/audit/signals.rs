@@ -59,8 +59,10 @@ pub(super) async fn translate(
                 .places
                 .iter()
                 .all(|cells| cells.iter().any(is_input));
+            // Two equal values may be a forgotten `===`, and the search has judged those itself.
+            let is_about_equals = ["apart", "untied"].contains(&finding.rule);
             let is_harmless =
-                finding.rule == "untied" || (SUSPICIONS.contains(&finding.rule) && moves_inputs);
+                SUSPICIONS.contains(&finding.rule) && !is_about_equals && moves_inputs;
             !is_harmless || finding.forgery().is_some()
         });
     }
