@@ -348,7 +348,7 @@ fn encode_refuses_a_file_that_is_not_a_plugins_module() -> anyhow::Result<()> {
         b"\0asm\x01\0\0\0\x01\x04\x01\x60\0\0\x03\x02\x01\0\x0a\x08\x01\x06\0\0\xfc\x13\0\x0b";
     fs::write(folder.path().join("wide.wasm"), wide)?;
     for (file, words) in [
-        ("wide.wasm", "warning: wide.wasm uses wide arithmetic"),
+        ("wide.wasm", "wide.wasm uses wide arithmetic, which older"),
         ("text.wasm", "not a core WebAssembly module"),
         ("empty.wasm", "wit/circuit.wit"),
         ("none.wasm", "could not read"),

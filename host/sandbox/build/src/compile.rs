@@ -12,6 +12,7 @@ use crate::error::Error;
 use crate::flags::{Goal, profile, rustflags};
 use crate::halo2_base::{self, Halo2Base};
 use crate::port::Carried;
+use crate::wide::{WIDE_ARITHMETIC_FLAG, has_wide_arithmetic};
 use crate::workspace::{Evm, Locked, Package, Workspace};
 use crate::{files, outside, system, target, threads};
 
@@ -85,6 +86,10 @@ impl Workspace {
             .map(|package| {
                 let module = modules.join(format!("{}.wasm", package.library));
                 Component::encode(package, &module, self.has_system, |module| {
+                    if !flags[0].contains(WIDE_ARITHMETIC_FLAG) && has_wide_arithmetic(module) {
+                        let package = package.name.clone();
+                        return Err(Error::WideArithmetic { package });
+                    }
                     if let Some(warning) =
                         self.disconnect_unasked_source(package, goal, module, &messages)?
                     {

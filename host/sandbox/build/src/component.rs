@@ -8,9 +8,9 @@ use sha2::{Digest as _, Sha256};
 use wit_component::ComponentEncoder;
 
 use crate::error::{Cause, Error};
+use crate::system;
 use crate::workspace::Package;
 use crate::world::{name_world, names_world};
-use crate::{system, wide};
 
 /// A plugin as nodes take it.
 #[derive(Clone, Debug)]
@@ -39,10 +39,6 @@ impl Component {
             source,
         })?;
         edit(&mut module)?;
-        if wide::has_wide_arithmetic(&module) {
-            let package = package.name.clone();
-            return Err(Error::WideArithmetic { package });
-        }
         let world = |source| Error::World {
             package: package.name.clone(),
             source,
@@ -54,7 +50,7 @@ impl Component {
         Ok(Self {
             package: package.component(),
             version: package.version.clone(),
-            bytes: encode(&module, has_system).map_err(world)?,
+            bytes: encode(module, has_system).map_err(world)?,
         })
     }
 
@@ -66,7 +62,7 @@ impl Component {
     /// [`Error::Module`] with the export or import that does not fit.
     pub fn from_module(name: &str, mut module: Vec<u8>) -> Result<Self, Error> {
         let bytes = name_world(&mut module)
-            .and_then(|()| encode(&module, false))
+            .and_then(|()| encode(module, false))
             .map_err(|source| Error::Module {
                 module: name.to_owned(),
                 source,
@@ -105,9 +101,7 @@ impl Component {
     }
 }
 
-fn encode(module: &[u8], has_system: bool) -> Result<Vec<u8>, Cause> {
-    // This comes first, because it knows a stack frame only as the compiler wrote it.
-    let mut module = wide::raise_wide_arithmetic(module)?;
+fn encode(mut module: Vec<u8>, has_system: bool) -> Result<Vec<u8>, Cause> {
     if has_system {
         module = system::link(&module)?;
     }
@@ -145,15 +139,6 @@ mod tests {
         let error = Component::encode(&package(), &module, false, |_| Ok(())).unwrap_err();
         assert!(matches!(error, Error::World { .. }), "{error:?}");
         assert!(error.to_string().contains("export!"), "{error}");
-    }
-
-    #[test]
-    fn wide_arithmetic_from_the_compiler_is_refused() {
-        let module = tempfile::NamedTempFile::new().unwrap();
-        let text = "(module (func (result i64 i64) i64.const 2 i64.const 3 i64.mul_wide_s))";
-        fs::write(&module, wat::parse_str(text).unwrap()).unwrap();
-        let error = Component::encode(&package(), module.path(), false, |_| Ok(())).unwrap_err();
-        assert!(matches!(error, Error::WideArithmetic { .. }), "{error:?}");
     }
 
     #[test]

@@ -147,8 +147,8 @@ pub enum Error {
     },
     /// The compiler used instructions that it may get wrong.
     #[error(
-        "{package} was compiled with the target feature `wide-arithmetic`, which LLVM can compile \
-         to wrong results; remove the feature, and use the SDK's rust-toolchain.toml"
+        "{package} was compiled with the target feature `wide-arithmetic`, which LLVM before 23 can \
+         compile to wrong results; use the SDK's rust-toolchain.toml"
     )]
     WideArithmetic {
         /// The package.

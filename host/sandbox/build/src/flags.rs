@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use crate::cargo::{asked, tool};
 use crate::error::Error;
+use crate::wide::{WIDE_ARITHMETIC_FLAG, has_mended_llvm};
 
 /// What a plugin is optimised for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,6 +79,7 @@ pub(crate) fn profile<'a>(plugins: impl IntoIterator<Item = &'a str>, goal: Goal
 ///
 /// That variable takes the place of every configuration file's flags, so they are all here:
 /// - a guest has no source of randomness by design;
+/// - it has [wide arithmetic](crate::wide), if the compiler writes that correctly;
 /// - panic messages name the files of packages and of the standard library: the folders these
 ///   stand in on this machine become fixed names. (The standard library's do only where its
 ///   sources are installed.) The crate's own files are named relative to its folder anyway.
@@ -87,11 +89,12 @@ pub(crate) fn rustflags(folder: &Path) -> Result<String, Error> {
     let sysroot = asked(tool("rustc", folder).args(["--print", "sysroot"]), "rustc")?;
     let library = Path::new(sysroot.trim()).join("lib/rustlib/src/rust");
     let remapped = |from: &Path, to: &str| format!("--remap-path-prefix={}={to}", from.display());
-    let flags = [
+    let mut flags = vec![
         "--cfg=getrandom_backend=\"unsupported\"".to_owned(),
         remapped(&cargo_home()?, "/cargo"),
         remapped(&library, &format!("/rustc/{commit}")),
     ];
+    flags.extend(has_mended_llvm(&version).then(|| WIDE_ARITHMETIC_FLAG.to_owned()));
     Ok(flags.join("\u{1f}"))
 }
 

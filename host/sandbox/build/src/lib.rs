@@ -46,5 +46,7 @@ pub use fork::{Family, Halo2};
 pub use port::{NativeVerifier, Original, Prepared};
 pub use randomness::SecondStream;
 pub use target::ensure_target;
-pub use wide::{has_wide_arithmetic, lower_wide_arithmetic, raise_wide_arithmetic};
+pub use wide::{
+    WIDE_ARITHMETIC_FLAG, has_wide_arithmetic, lower_wide_arithmetic, names_mended_compilers,
+};
 pub use workspace::{Locked, Package, Workspace};

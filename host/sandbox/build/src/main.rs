@@ -15,9 +15,7 @@ use std::process::Command;
 use std::time::SystemTime;
 
 use anyhow::{Context as _, bail, ensure};
-use aureole_build::{
-    Component, Locked, Package, Workspace, lower_wide_arithmetic, raise_wide_arithmetic,
-};
+use aureole_build::{Component, Locked, Package, Workspace, lower_wide_arithmetic};
 
 /// One plugin as it can be uploaded.
 #[derive(Clone, Debug)]
@@ -56,7 +54,6 @@ fn main() -> anyhow::Result<()> {
                 BuiltPlugin::write(&zkir::build(&workspace)?, &workspace.join("target/zkir"))?
             ),
             "lower" => lower(&arguments.next().context("`lower` needs a module's file")?)?,
-            "raise" => raise(&arguments.next().context("`raise` needs a module's file")?)?,
             "edit" => {
                 let mut next = || {
                     arguments.next().context(
@@ -66,7 +63,7 @@ fn main() -> anyhow::Result<()> {
                 edit(&next()?, next()?.as_ref(), next()?.as_ref())?;
             }
             _ => bail!(
-                "unknown argument `{what}`: give first-party, fixtures, bundled, short, benches, long, zkir, lower, raise or edit"
+                "unknown argument `{what}`: give first-party, fixtures, bundled, short, benches, long, zkir, lower or edit"
             ),
         }
     }
@@ -76,17 +73,8 @@ fn main() -> anyhow::Result<()> {
 /// Inlines the 128-bit products in a module's file with instructions that browsers have, for `cargo xtask modules`.
 fn lower(path: &str) -> anyhow::Result<()> {
     let module = fs::read(path).with_context(|| format!("could not read {path}"))?;
-    let lowered = raise_wide_arithmetic(&module)
-        .and_then(|raised| lower_wide_arithmetic(&raised))
-        .map_err(anyhow::Error::from_boxed)?;
+    let lowered = lower_wide_arithmetic(&module).map_err(anyhow::Error::from_boxed)?;
     fs::write(path, lowered).with_context(|| format!("could not write {path}"))
-}
-
-/// Gives the 128-bit products in a module's file the sandbox's instructions, for `cargo xtask modules`.
-fn raise(path: &str) -> anyhow::Result<()> {
-    let module = fs::read(path).with_context(|| format!("could not read {path}"))?;
-    let raised = raise_wide_arithmetic(&module).map_err(anyhow::Error::from_boxed)?;
-    fs::write(path, raised).with_context(|| format!("could not write {path}"))
 }
 
 /// Copies a crate with edits, for `cargo xtask modules`. Unchanged files keep their dates, so cargo builds nothing again.

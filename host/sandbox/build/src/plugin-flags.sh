@@ -38,9 +38,24 @@ if [ -n "$AUREOLE_STACK_BYTES" ] && [ -n "$CARGO_PRIMARY_PACKAGE" ]; then
     case " $* " in *" --target "*) set -- "$@" "-Clink-arg=-zstack-size=$AUREOLE_STACK_BYTES" ;; esac
 fi
 # Build scripts also call this script, without a crate's name, to find out what the compiler can do.
-if [ -n "$AUREOLE_SYSTEM" ] && [ -n "$CARGO_CRATE_NAME" ]; then
-    # Allows `#![feature]`, which halo2-axiom 0.4 and halo2-base 0.4 have. The plugin pins its compiler.
+if [ -n "$CARGO_CRATE_NAME" ]; then
+    # Allows the flags below, and `#![feature]`, which halo2-axiom 0.4 and halo2-base 0.4 have. The plugin pins its compiler.
     export RUSTC_BOOTSTRAP=1
+    # Rust 1.100 warns in each crate that wide arithmetic is unstable, unless it goes straight to LLVM. It changes no ABI.
+    wide=+wide-arithmetic
+    case " $* " in *" -Ctarget-feature=$wide "*)
+        if "$1" -Zhelp | grep -q llvm-target-feature; then
+            for argument do
+                shift
+                [ "$argument" = "-Ctarget-feature=$wide" ] && argument=-Zllvm-target-feature=$wide
+                set -- "$@" "$argument"
+            done
+            set -- "$@" -Cunsafe-allow-abi-mismatch=llvm-target-feature
+        fi
+        ;;
+    esac
+fi
+if [ -n "$AUREOLE_SYSTEM" ] && [ -n "$CARGO_CRATE_NAME" ]; then
     # A plugin calls little of these crates. With the hint, a function is optimised only when another crate uses it.
     case "$CARGO_CRATE_NAME" in aureole_ir | blake2b_simd | halo2_proofs | pasta_curves | sha2 | tracing_core)
         case " $* " in *" opt-level=3 "*)

@@ -115,8 +115,7 @@ fn circom_adapter(workspace: &Path, out: &Path) -> anyhow::Result<()> {
     let mut cargo = wasm::cargo(workspace, TARGET, "adapter", &[no_randomness])?;
     shell::run(cargo.arg("--package=aureole-circom-adapter"))?;
     let built = format!("target/{TARGET}/adapter/aureole_circom_adapter.wasm");
-    copy(&workspace.join(built), out)?;
-    shell::run(wasm::aureole_build(workspace)?.arg("raise").arg(out))
+    copy(&workspace.join(built), out)
 }
 
 fn zkir_sources(workspace: &Path) -> anyhow::Result<String> {

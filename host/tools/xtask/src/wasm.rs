@@ -9,6 +9,9 @@ use aureole_servers::Need;
 
 use crate::{shell, tools};
 
+/// Without it, each product of 128 bits is a call. Browsers lack these instructions: see [`lowered`].
+const WIDE_ARITHMETIC: &str = "-Ctarget-feature=+wide-arithmetic";
+
 /// A `cargo build` whose output has no path of this machine in it. It installs the target if that is missing.
 pub(crate) fn cargo(
     workspace: &Path,
@@ -44,7 +47,9 @@ pub(crate) fn cargo(
     cargo.arg("--target-dir").arg(workspace.join("target"));
     cargo.env(
         "CARGO_ENCODED_RUSTFLAGS",
-        [&[&*flags], rustflags].concat().join("\u{1f}"),
+        [&[&*flags, WIDE_ARITHMETIC], rustflags]
+            .concat()
+            .join("\u{1f}"),
     );
     if target.starts_with("wasm32-wasi") {
         // BLS12-381 is written in C. Zig has a pinned clang, so every machine gets the same bytes.

@@ -4,12 +4,11 @@ use std::fs;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, ensure};
-use aureole_build::{Component, has_wide_arithmetic};
+use aureole_build::{Component, has_wide_arithmetic, names_mended_compilers};
 use clap::Args;
 
 use super::build;
 use crate::context::Context;
-use crate::print;
 
 /// Make a component of a core WebAssembly module, in whatever language it was written.
 ///
@@ -35,12 +34,11 @@ pub(super) fn run(context: &Context, options: &Encode) -> anyhow::Result<()> {
         bytes.starts_with(b"\0asm\x01\0\0\0"),
         "{shown} is not a core WebAssembly module"
     );
-    if has_wide_arithmetic(&bytes) {
-        print::remark(format_args!(
-            "warning: {shown} uses wide arithmetic, which LLVM 22 (Rust 1.95) can compile to wrong \
-             results. Compile it without the target feature `wide-arithmetic`."
-        ));
-    }
+    ensure!(
+        !has_wide_arithmetic(&bytes) || names_mended_compilers(&bytes),
+        "{shown} uses wide arithmetic, which older compilers get wrong. Compile it with clang 23 or Rust 1.100, or \
+         later, and do not strip its section `producers`. Or turn the target feature `wide-arithmetic` off"
+    );
     let name = module.file_stem().unwrap_or_default().to_string_lossy();
     let component = Component::from_module(&name, bytes)?;
     component.write(out)?;

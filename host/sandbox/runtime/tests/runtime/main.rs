@@ -11,6 +11,7 @@
 mod attacks;
 mod cache;
 mod calls;
+mod carries;
 mod describe;
 mod first_party;
 mod fixture;
@@ -18,5 +19,4 @@ mod hostile;
 mod lowering;
 mod names;
 mod pieces;
-mod raising;
 mod scan;

@@ -4,7 +4,7 @@
 
 use std::{env, fs, path::Path, process::Command};
 
-use aureole_build::{has_wide_arithmetic, lower_wide_arithmetic, raise_wide_arithmetic};
+use aureole_build::{WIDE_ARITHMETIC_FLAG, has_wide_arithmetic, lower_wide_arithmetic};
 use wasmtime::{Config, Engine, Instance, Module, Store};
 
 const FUNCTIONS: usize = 100;
@@ -137,15 +137,12 @@ fn random_functions_with_carries_compute_what_they_compute_natively() {
         ("-Copt-level=s -Coverflow-checks", false),
         ("-Copt-level=3", true),
     ] {
-        let flags = format!("--target=wasm32-unknown-unknown --crate-type=cdylib -Clto {profile}");
-        compile(&source, &guest, &flags);
-        let plain = fs::read(&guest).unwrap();
-        assert!(!has_wide_arithmetic(&plain));
-        let mut module = raise_wide_arithmetic(&plain).unwrap();
-        assert!(
-            has_wide_arithmetic(&module),
-            "add this toolchain's `__multi3` to `wide.rs`"
+        let flags = format!(
+            "--target=wasm32-unknown-unknown --crate-type=cdylib -Clto {WIDE_ARITHMETIC_FLAG} {profile}"
         );
+        compile(&source, &guest, &flags);
+        let mut module = fs::read(&guest).unwrap();
+        assert!(has_wide_arithmetic(&module));
         if is_for_browsers {
             module = lower_wide_arithmetic(&module).unwrap();
         }
