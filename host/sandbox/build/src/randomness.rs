@@ -200,7 +200,8 @@ fn generator(state: u32) -> Function {
     code.i64_store8(MemArg {
         offset: 0,
         align: 0,
-        memory_index: 0,
+        target: wasm_encoder::MemArgTarget::Memory(0),
+        ordering: None,
     });
     code.br(1).end().end().i32_const(0).end();
     function
@@ -247,7 +248,7 @@ fn with_source(module: &[u8], body: impl Fn(u32) -> Function) -> Result<Option<V
             _ => {}
         }
         if let Some((id, range)) = unchanged {
-            let data = &module[range];
+            let data = aureole_lower::part(module, range);
             copy.section(&RawSection { id, data });
         }
     }

@@ -68,12 +68,12 @@ pub(crate) fn name_world(module: &mut Vec<u8>) -> Result<(), Cause> {
         package = Some(resolve.push_str("circuit.wit", earlier.contract)?);
     }
     let world = resolve.select_world(package.as_slice(), Some(VERSIONS[version].world))?;
-    embed_component_metadata(module, &resolve, world, StringEncoding::UTF8)?;
+    embed_component_metadata(module, &resolve, world, StringEncoding::UTF8, false)?;
     for addition in &ADDITIONS {
         if newest(module, std::slice::from_ref(addition))?.is_some() {
             let package = resolve.push_str("circuit.wit", addition.contract)?;
             let world = resolve.select_world(&[package], Some(addition.world))?;
-            embed_component_metadata(module, &resolve, world, StringEncoding::UTF8)?;
+            embed_component_metadata(module, &resolve, world, StringEncoding::UTF8, false)?;
         }
     }
     Ok(())

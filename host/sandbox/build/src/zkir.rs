@@ -29,6 +29,7 @@ pub(crate) fn build(workspace: &Path) -> anyhow::Result<Component> {
             "--remap-path-prefix={}=/cargo",
             home.context("set CARGO_HOME")?.display()
         ),
+        aureole_build::WIDE_ARITHMETIC_FLAG.to_owned(),
         format!("--remap-path-prefix={}=/aureole", workspace.display()),
     ];
     let target_dir = workspace.join("target/zkir");
@@ -72,8 +73,13 @@ fn without_imports(bytes: &[u8]) -> anyhow::Result<Vec<u8>> {
                 }
                 module.section(&functions);
             }
-            Payload::CodeSectionStart { range, .. } => {
-                for body in CodeSectionReader::new(BinaryReader::new(&bytes[range], 0))? {
+            Payload::CodeSectionStart {
+                unchecked_range: range,
+                ..
+            } => {
+                for body in
+                    CodeSectionReader::new(BinaryReader::new(aureole_lower::part(bytes, range), 0))?
+                {
                     code.raw(body?.as_bytes());
                 }
                 module.section(&code);
@@ -96,7 +102,7 @@ fn without_imports(bytes: &[u8]) -> anyhow::Result<Vec<u8>> {
                 if let Some((id, range)) = other.as_section() {
                     module.section(&RawSection {
                         id,
-                        data: &bytes[range],
+                        data: aureole_lower::part(bytes, range),
                     });
                 }
             }

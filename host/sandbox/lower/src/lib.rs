@@ -4,6 +4,8 @@
 
 mod wide;
 
+use std::ops::Range;
+
 use wasm_encoder::{
     BlockType, CodeSection, Encode as _, InstructionSink, MemorySection, MemoryType, Module,
     RawSection, RefType, TableSection, TableType, ValType,
@@ -90,11 +92,20 @@ pub fn lower(module: &[u8], caps: Option<Caps>) -> Result<Vec<u8>> {
         if let Some((id, range)) = unchanged {
             lowered.section(&RawSection {
                 id,
-                data: &module[range],
+                data: part(module, range),
             });
         }
     }
     Ok(lowered.finish())
+}
+
+/// The bytes at a range that wasmparser has found in them.
+///
+/// # Panics
+/// If the range is from other bytes.
+#[must_use]
+pub fn part(bytes: &[u8], range: Range<u64>) -> &[u8] {
+    &bytes[range.start as usize..range.end as usize]
 }
 
 /// A function's new body, with four more locals, if one of its instructions must be replaced.
@@ -107,7 +118,10 @@ fn function(
     let (groups, mut operators) = (body.get_locals_reader()?, body.get_operators_reader()?);
     let mut new = Vec::new();
     (groups.get_count() + 1).encode(&mut new);
-    new.extend_from_slice(&module[groups.original_position()..operators.original_position()]);
+    new.extend_from_slice(part(
+        module,
+        groups.original_position()..operators.original_position(),
+    ));
     4_u32.encode(&mut new);
     ValType::I64.encode(&mut new);
     let mut locals = parameters;
@@ -125,7 +139,7 @@ fn function(
             (Operator::I64MulWideS, _) => wide::multiply_signed(&mut sink, spare),
             (Operator::MemoryGrow { mem }, Some(caps)) => grow(&mut sink, mem, spare[0], caps),
             _ => {
-                new.extend_from_slice(&module[offset..operators.original_position()]);
+                new.extend_from_slice(part(module, offset..operators.original_position()));
                 continue;
             }
         }

@@ -5,28 +5,28 @@ use std::sync::{
     atomic::{AtomicU64, Ordering},
 };
 
-use wasmtime::{Engine, Store, UpdateDeadline};
+use wasmtime::{Store, UpdateDeadline};
 
 use crate::{limits::Limits, plugin::Host, sandbox::processor_time};
 
 /// The limits of a sandbox until a plugin outgrows them.
 pub(crate) struct Growth {
     small: Limits,
+    large: Limits,
     wait: Box<dyn Fn() + Send + Sync>,
     grown: Once,
     /// The most memory that a plugin has had.
     peak_bytes: AtomicU64,
-    engine: Engine,
 }
 
 impl Growth {
-    pub(crate) fn new(small: Limits, wait: Box<dyn Fn() + Send + Sync>, engine: Engine) -> Self {
+    pub(crate) fn new(small: Limits, large: Limits, wait: Box<dyn Fn() + Send + Sync>) -> Self {
         Self {
             small,
+            large,
             wait,
             grown: Once::new(),
             peak_bytes: AtomicU64::new(0),
-            engine,
         }
     }
 
@@ -36,22 +36,16 @@ impl Growth {
             self.grown.call_once(&self.wait);
         }
         self.peak_bytes.fetch_max(bytes, Ordering::Relaxed);
-        // Only the epoch's callback can reach the store, to raise its other limits.
-        self.engine.increment_epoch();
     }
 
-    /// Holds a store to the [current](Self::current) limits.
-    pub(crate) fn limit(self: &Arc<Self>, store: &mut Store<Host>, large: &Limits) {
-        let fuel = |limits: &Limits| usize::try_from(limits.output_bytes).unwrap_or(usize::MAX);
-        let (growth, large, start) = (Arc::clone(self), large.clone(), processor_time());
+    /// Holds a store to the [current](Self::current) limit of time.
+    pub(crate) fn limit(self: &Arc<Self>, store: &mut Store<Host>) {
+        let (growth, start) = (Arc::clone(self), processor_time());
         store.data_mut().limiter.growth = Some(Arc::clone(self));
-        store.set_hostcall_fuel(fuel(&self.current(&large)));
         store.set_epoch_deadline(1);
-        store.epoch_deadline_callback(move |mut store| {
-            let limits = growth.current(&large);
-            store.set_hostcall_fuel(fuel(&limits));
+        store.epoch_deadline_callback(move |_| {
             Ok(
-                match processor_time().saturating_sub(start) < limits.call_time {
+                match processor_time().saturating_sub(start) < growth.current().call_time {
                     true => UpdateDeadline::Continue(1),
                     false => UpdateDeadline::Interrupt,
                 },
@@ -60,13 +54,18 @@ impl Growth {
     }
 
     /// The limits that hold now.
-    pub(crate) fn current(&self, large: &Limits) -> Limits {
-        let mut limits = large.clone();
+    pub(crate) fn current(&self) -> Limits {
+        let mut limits = self.large.clone();
         if !self.grown.is_completed() {
             let held = self.peak_bytes.load(Ordering::Relaxed);
-            limits.output_bytes = held.max(self.small.output_bytes).min(large.output_bytes);
+            limits.output_bytes = held.max(self.small.output_bytes).min(limits.output_bytes);
             limits.call_time = self.small.call_time;
         }
         limits
+    }
+
+    /// How much of the large limit a result may not use now.
+    pub(crate) fn withheld_bytes(&self) -> u64 {
+        self.large.output_bytes - self.current().output_bytes
     }
 }

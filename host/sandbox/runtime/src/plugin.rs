@@ -7,6 +7,7 @@ mod encoded;
 mod handover;
 mod host;
 mod layouts;
+mod limited;
 mod names;
 mod pieces;
 mod prefault;

@@ -101,7 +101,7 @@ impl Sandbox {
     /// needs more memory than `small` has pauses until `wait` returns. From then on the sandbox's own limits hold.
     /// A second use of this method has no effect.
     pub fn begin_small(&self, small: Limits, wait: impl Fn() + Send + Sync + 'static) {
-        let growth = Growth::new(small, Box::new(wait), self.inner.engine.clone());
+        let growth = Growth::new(small, self.inner.limits.clone(), Box::new(wait));
         self.inner.growth.get_or_init(|| Arc::new(growth));
     }
 
@@ -120,7 +120,7 @@ impl std::fmt::Debug for Sandbox {
     }
 }
 
-/// Compiled code is taken for what it says it is. Other unsafe code is in `plugin/handover.rs` and `plugin/prefault.rs`.
+/// Compiled code is taken for what it says it is. Other unsafe code is in `plugin/`.
 #[expect(unsafe_code, reason = "there is no safe way to load compiled code")]
 fn deserialize(engine: &Engine, trusted: &Trusted) -> Result<Component, Error> {
     // SAFETY: a `Trusted` comes from `CodeCache` only: it was compiled by this node, and read
@@ -191,7 +191,7 @@ impl Inner {
             })
         });
         if let Some(growth) = self.growth.get() {
-            growth.limit(&mut store, limits);
+            growth.limit(&mut store);
         }
         Ok(store)
     }
@@ -199,7 +199,7 @@ impl Inner {
     /// The limits that hold now: see [`Sandbox::begin_small`].
     pub(crate) fn current_limits(&self) -> Limits {
         let growth = self.growth.get();
-        growth.map_or_else(|| self.limits.clone(), |it| it.current(&self.limits))
+        growth.map_or_else(|| self.limits.clone(), |it| it.current())
     }
 }
 

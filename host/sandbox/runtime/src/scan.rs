@@ -148,13 +148,9 @@ fn validate(bytes: &[u8]) -> Result<(), ScanError> {
         });
     }
     Err(ScanError::Malformed {
-        offset: offset(&refused),
+        offset: refused.offset(),
         detail: refusal_of(&refused),
     })
-}
-
-fn offset(error: &wasmparser::BinaryReaderError) -> u64 {
-    u64::try_from(error.offset()).unwrap_or(u64::MAX)
 }
 
 fn length(bytes: &[u8]) -> u64 {

@@ -71,7 +71,8 @@ impl Reencode for Relocation {
         Ok(MemArg {
             offset: argument.offset + self.window.map_or(0, |window| window.start.into()),
             align: argument.align.into(),
-            memory_index: 0,
+            target: wasm_encoder::MemArgTarget::Memory(0),
+            ordering: None,
         })
     }
 }

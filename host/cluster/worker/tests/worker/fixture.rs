@@ -221,7 +221,7 @@ fn encode(module: &str) -> Vec<u8> {
         (resolve, world)
     });
     let mut module = wat::parse_str(module).unwrap();
-    embed_component_metadata(&mut module, &WIT.0, WIT.1, StringEncoding::UTF8).unwrap();
+    embed_component_metadata(&mut module, &WIT.0, WIT.1, StringEncoding::UTF8, false).unwrap();
     ComponentEncoder::default()
         .validate(false)
         .module(&module)

@@ -101,7 +101,7 @@ pub(crate) fn link(module: &[u8]) -> Result<Vec<u8>, Cause> {
             Payload::CustomSection(section) if !section.name().starts_with("component-type") => {}
             other => {
                 if let Some((id, range)) = other.as_section() {
-                    let data = &module[range];
+                    let data = aureole_lower::part(module, range);
                     linked.section(&RawSection { id, data });
                 }
             }

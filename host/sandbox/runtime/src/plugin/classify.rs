@@ -20,8 +20,7 @@ pub(crate) enum LimitHit {
     LogCalls,
 }
 
-/// wasmtime has no public type for these two; tests hold the texts fast.
-const FUEL_EXHAUSTED: &str = "fuel allocated for hostcalls has been exhausted";
+/// wasmtime has no public type for this; a test holds the text fast.
 const HANDLES_EXHAUSTED: &str = "store handle limit exceeded";
 
 /// `aureole plugin build` adds a function that traps when the stack in the plugin's memory is full. Its name is this
@@ -45,11 +44,8 @@ pub(crate) fn classify(error: &wasmtime::Error, limits: &Limits) -> Error {
             },
         };
     }
-    if let Some(trap) = error.downcast_ref::<Trap>() {
-        return full_stack(error).unwrap_or_else(|| trapped(*trap, limits));
-    }
-    let root = error.root_cause().to_string();
-    if root.contains(FUEL_EXHAUSTED) {
+    let trap = error.downcast_ref::<Trap>();
+    if trap == Some(&Trap::HostcallFuelExhausted) {
         // With frames of the guest, it was a call of the host's; without, the result.
         return if error.downcast_ref::<WasmBacktrace>().is_some() {
             Error::HostcallLimit {
@@ -62,7 +58,10 @@ pub(crate) fn classify(error: &wasmtime::Error, limits: &Limits) -> Error {
             }
         };
     }
-    if root.contains(HANDLES_EXHAUSTED) {
+    if let Some(trap) = trap {
+        return full_stack(error).unwrap_or_else(|| trapped(*trap, limits));
+    }
+    if error.root_cause().to_string().contains(HANDLES_EXHAUSTED) {
         return Error::HandleLimit {
             limit: limits.handles.into(),
         };

@@ -2,12 +2,13 @@
 
 use wasmtime::{
     Result, Store,
-    component::{ComponentNamedList, Instance, InstancePre, Lift, Lower},
+    component::{ComponentNamedList, Instance, InstancePre, Lift, Lower, TypedFunc},
 };
 
 use super::{
     Host,
     bindings::{self as wit, CircuitPlugin, CircuitPluginIndices, PluginError, v0_2},
+    limited::call,
     pieces::{CircuitError, InPieces},
 };
 use crate::answer::{self, Recorded};
@@ -25,18 +26,18 @@ pub(super) enum Functions {
 }
 
 /// Calls a function of an optional interface. `None` if the plugin has no function of this name and type.
-pub(super) fn optional<R: Lift>(
+pub(super) fn optional<A: ComponentNamedList + Lower, R: Lift>(
     instance: &Instance,
     store: &mut Store<Host>,
     (interface, name): (&str, &str),
-    arguments: impl ComponentNamedList + Lower,
+    arguments: A,
 ) -> Result<Option<R>> {
-    let function = instance
+    let function: Option<TypedFunc<A, (R,)>> = instance
         .get_export_index(&mut *store, None, interface)
         .and_then(|interface| instance.get_export_index(&mut *store, Some(&interface), name))
         .and_then(|index| instance.get_typed_func(&mut *store, index).ok());
-    let answer = function.map(|function| function.call(store, arguments));
-    Ok(answer.transpose()?.map(|(answer,)| answer))
+    let answer = function.map(|function| call(function.func(), store, arguments));
+    answer.transpose()
 }
 
 // === impl Exports ===
@@ -70,10 +71,13 @@ impl Functions {
     pub(super) fn describe(&self, store: &mut Store<Host>) -> Result<v0_2::Description> {
         match self {
             Self::V0_1(plugin) => {
-                let said = plugin.aureole_circuit_plugin().call_describe(store)?;
-                Ok(answer::described(said))
+                let function = plugin.aureole_circuit_plugin().func_describe();
+                call(function.func(), store, ()).map(answer::described)
             }
-            Self::V0_2(plugin, _) => plugin.aureole_circuit0_2_0_plugin().call_describe(store),
+            Self::V0_2(plugin, _) => {
+                let function = plugin.aureole_circuit0_2_0_plugin().func_describe();
+                call(function.func(), store, ())
+            }
         }
     }
 
@@ -83,21 +87,20 @@ impl Functions {
         params: &str,
     ) -> Result<Result<Recorded, CircuitError>> {
         Ok(match self {
-            Self::V0_1(plugin) => plugin
-                .aureole_circuit_plugin()
-                .call_circuit(store, params)?
-                .map(Recorded::V0_1)
-                .map_err(CircuitError::Failed),
-            Self::V0_2(plugin, None) => plugin
-                .aureole_circuit0_2_0_plugin()
-                .call_circuit(store, params)?
-                .map(Recorded::V0_2)
-                .map_err(CircuitError::Failed),
-            Self::V0_2(_, Some(pieces)) => pieces
-                .circuit(store)?
-                .call(store, (params,))?
-                .0
-                .map(Recorded::V0_3),
+            Self::V0_1(plugin) => {
+                let function = plugin.aureole_circuit_plugin().func_circuit();
+                let said: Result<_, _> = call(function.func(), store, (params,))?;
+                said.map(Recorded::V0_1).map_err(CircuitError::Failed)
+            }
+            Self::V0_2(plugin, None) => {
+                let function = plugin.aureole_circuit0_2_0_plugin().func_circuit();
+                let said: Result<_, _> = call(function.func(), store, (params,))?;
+                said.map(Recorded::V0_2).map_err(CircuitError::Failed)
+            }
+            Self::V0_2(_, Some(pieces)) => {
+                let said: Result<_, _> = call(&pieces.circuit, store, (params,))?;
+                said.map(Recorded::V0_3)
+            }
         })
     }
 
@@ -106,11 +109,10 @@ impl Functions {
         store: &mut Store<Host>,
         params: &str,
     ) -> Result<Result<wit::Annotations, PluginError>> {
-        match self {
-            Self::V0_1(plugin) => plugin.aureole_circuit_plugin().call_annotate(store, params),
-            Self::V0_2(plugin, _) => plugin
-                .aureole_circuit0_2_0_plugin()
-                .call_annotate(store, params),
-        }
+        let function = match self {
+            Self::V0_1(plugin) => plugin.aureole_circuit_plugin().func_annotate(),
+            Self::V0_2(plugin, _) => plugin.aureole_circuit0_2_0_plugin().func_annotate(),
+        };
+        call(function.func(), store, (params,))
     }
 }

@@ -29,6 +29,7 @@ use super::{
     Host,
     bindings::{PLUGIN_V0_1, PLUGIN_V0_2, PluginError, Witness},
     contract::Functions,
+    limited,
 };
 
 /// Is shown a witness's values, piece by piece in the plugin's memory, and says whether it took them.
@@ -91,6 +92,7 @@ pub(super) fn call(
     let plugin = instance.get_export_index(&mut *store, None, plugin);
     let witness = plugin
         .and_then(|plugin| instance.get_export_index(&mut *store, Some(&plugin), "witness"))
+        .and_then(|index| instance.get_func(&mut *store, index))
         .ok_or_else(|| Error::msg("the plugin has no function for its witness"))?;
     let arguments = (
         store.data().limiter.prefault.locator(params),
@@ -100,18 +102,13 @@ pub(super) fn call(
     TAKER.set(taker);
     let answer = match functions {
         // Its circuits have one phase.
-        Functions::V0_1(_) => instance
-            .get_typed_func(&mut *store, witness)
-            .and_then(|witness| witness.call(&mut *store, (arguments.0, arguments.1)))
-            .map(parts::<Piece>),
-        Functions::V0_2(_, None) => instance
-            .get_typed_func(&mut *store, witness)
-            .and_then(|witness| witness.call(&mut *store, arguments))
-            .map(parts::<Piece>),
-        Functions::V0_2(_, Some(pieces)) => pieces
-            .witness(store)
-            .and_then(|witness| witness.call(&mut *store, arguments))
-            .map(parts),
+        Functions::V0_1(_) => {
+            limited::call(&witness, store, (arguments.0, arguments.1)).map(parts::<Piece>)
+        }
+        Functions::V0_2(_, None) => limited::call(&witness, store, arguments).map(parts::<Piece>),
+        Functions::V0_2(_, Some(pieces)) => {
+            limited::call(&pieces.witness, store, arguments).map(parts::<Pieces>)
+        }
     };
     // Still there if the plugin gave no witness.
     drop(TAKER.take());
@@ -120,7 +117,7 @@ pub(super) fn call(
     answer
 }
 
-fn parts<L>((answered,): (WitnessResult<L>,)) -> Result<(Witness, Option<usize>), PluginError> {
+fn parts<L>(answered: WitnessResult<L>) -> Result<(Witness, Option<usize>), PluginError> {
     let answer = answered?;
     let witness = Witness {
         advice_rows: answer.advice_rows,

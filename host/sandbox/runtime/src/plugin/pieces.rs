@@ -52,8 +52,8 @@ type WitnessFunc<'a> = TypedFunc<(Locator<'a>, &'a str, &'a Challenges), (Witnes
 
 /// The interface's functions in an instance.
 pub(super) struct InPieces {
-    circuit: Func,
-    witness: Func,
+    pub(super) circuit: Func,
+    pub(super) witness: Func,
 }
 
 impl InPieces {
@@ -72,16 +72,8 @@ impl InPieces {
             circuit: function("circuit")?,
             witness: function("witness")?,
         };
-        found.circuit(store)?;
-        found.witness(store)?;
+        let _: CircuitFunc<'_> = found.circuit.typed(&*store)?;
+        let _: WitnessFunc<'_> = found.witness.typed(&*store)?;
         Ok(Some(found))
-    }
-
-    pub(super) fn circuit<'a>(&self, store: &Store<Host>) -> Result<CircuitFunc<'a>> {
-        self.circuit.typed(store)
-    }
-
-    pub(super) fn witness<'a>(&self, store: &Store<Host>) -> Result<WitnessFunc<'a>> {
-        self.witness.typed(store)
     }
 }

@@ -25,8 +25,12 @@ fn find(component: &[u8]) -> wasmparser::Result<Option<(&[u8], Vec<String>)>> {
     for payload in Parser::new(0).parse_all(component) {
         match payload? {
             Payload::ModuleSection {
-                unchecked_range, ..
-            } => (module, imports_only_log) = (component.get(unchecked_range), true),
+                unchecked_range: range,
+                ..
+            } => {
+                module = component.get(range.start as usize..range.end as usize);
+                imports_only_log = true;
+            }
             Payload::ImportSection(section) => {
                 for import in section.into_imports() {
                     let import = import?;

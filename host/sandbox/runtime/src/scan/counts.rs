@@ -197,7 +197,7 @@ impl ItemCounts {
         limits: &Limits,
     ) -> Result<(), ScanError> {
         let bytes = &mut self.report.component_type_bytes;
-        *bytes = bytes.saturating_add(u64::try_from(section.range().len()).unwrap_or(u64::MAX));
+        *bytes = bytes.saturating_add(section.range().end - section.range().start);
         cap(
             "bytes of component types",
             *bytes,
@@ -347,7 +347,7 @@ impl ItemCounts {
 
     /// Counts one function's body; the costs that the compiler multiplies are multiplied here.
     fn body(&mut self, body: &FunctionBody<'_>, limits: &Limits) -> Result<(), ScanError> {
-        let bytes = count(body.range().len());
+        let bytes = count(body.as_bytes().len());
         self.report.code_bytes = self.report.code_bytes.saturating_add(bytes);
         self.report.largest_body = self.report.largest_body.max(bytes);
         cap("bytes in one function", bytes, limits.body_bytes)?;

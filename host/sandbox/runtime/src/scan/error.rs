@@ -104,7 +104,7 @@ impl ScanError {
 impl From<wasmparser::BinaryReaderError> for ScanError {
     fn from(error: wasmparser::BinaryReaderError) -> Self {
         Self::Malformed {
-            offset: super::offset(&error),
+            offset: error.offset(),
             detail: refusal_of(&error),
         }
     }
