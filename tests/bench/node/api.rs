@@ -20,7 +20,7 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::{CertificateDer, pem::PemObject as _};
-use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::ring};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::aws_lc_rs};
 
 /// Connections that ask at the same time.
 const CONNECTIONS: usize = 16;
@@ -246,11 +246,7 @@ fn connector(node: &Node) -> anyhow::Result<TlsConnector> {
     roots.add(CertificateDer::from_pem_slice(&std::fs::read(
         node.ca_file(),
     )?)?)?;
-    #[expect(
-        deprecated,
-        reason = "aws-lc, which would replace ring, is a large build in C"
-    )]
-    let settings = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let settings = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
         .with_safe_default_protocol_versions()?
         .with_root_certificates(roots)
         .with_no_client_auth();

@@ -34,6 +34,7 @@ new middle $ec:P-256 -CA root.pem -CAkey root.key
 own rsa -newkey rsa:2048
 own ec $ec:P-384
 own p521 $ec:P-521
+own k256 $ec:secp256k1
 openssl rsa -in rsa.key -traditional -out pkcs1.key
 { openssl ecparam -name secp384r1; openssl ec -in ec.key; } > sec1.key
 for part in rsa.pem middle.pem; do printf '\357\273\277'; sed 's/$/\r/' $part; done > windows.chain
@@ -171,6 +172,7 @@ async fn ordinary_files_serve_and_wrong_ones_are_refused_with_the_cause() -> any
     for (certificate, key) in [
         ("rsa.chain", "pkcs1.key"),
         ("ec.chain", "sec1.key"),
+        ("p521.chain", "p521.key"),
         ("windows.chain", "windows.key"),
         ("all.pem", "all.pem"),
     ] {
@@ -183,7 +185,7 @@ async fn ordinary_files_serve_and_wrong_ones_are_refused_with_the_cause() -> any
         ("ec.key", "ec.chain", "exchanged"),
         ("ec.chain", "ec.chain", "no whole private key"),
         ("ec.chain", "encrypted.key", "with a password"),
-        ("p521.chain", "p521.key", "P-256 or P-384"),
+        ("k256.chain", "k256.key", "P-256 or P-384"),
         ("ec.der", "ec.key", "binary form"),
         ("cut.chain", "ec.key", "cut off"),
         ("ec.chain", "missing.key", "missing.key cannot be read"),

@@ -8,6 +8,7 @@
 mod authority;
 mod browser;
 mod https;
+mod key_exchange;
 mod kit;
 mod lifetime;
 mod renewal;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use reqwest::{Client, redirect::Policy};
 use thiserror::Error;
-use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::ring};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::aws_lc_rs};
 use url::Url;
 
 use crate::limits::{DOCUMENT_BYTES_MAX, FETCH_MAX};
@@ -72,11 +72,7 @@ pub(crate) enum FetchError {
 pub(crate) fn client() -> Result<Client, reqwest::Error> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    #[expect(
-        deprecated,
-        reason = "aws-lc, which would replace ring, is a large build in C"
-    )]
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(aws_lc_rs::default_provider());
     let config =
         ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
     let builder = Client::builder()

@@ -15,7 +15,6 @@ use crate::keyset::KeySet;
 use crate::limits::{FETCH_EVERY, FRESH_FOR, STALE_MAX};
 use crate::rules::Rules;
 use crate::token::{self, Bearer, Head, Refusal};
-use crate::verify;
 
 /// Checks the tokens of one issuer.
 pub struct Issuer {
@@ -78,7 +77,6 @@ impl Issuer {
     /// # Errors
     /// [`ClientError`] when this machine's TLS cannot be set up.
     pub fn new(rules: Rules) -> Result<Self, ClientError> {
-        verify::install();
         let client = fetch::client().map_err(|error| ClientError {
             reason: error.to_string(),
         })?;

@@ -10,7 +10,6 @@ mod keyset;
 pub mod limits;
 mod rules;
 mod token;
-mod verify;
 
 pub use issuer::{CheckError, ClientError, Issuer};
 pub use rules::{Rules, RulesError};

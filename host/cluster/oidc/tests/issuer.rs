@@ -11,6 +11,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use aureole_oidc::{Bearer, CheckError, Issuer, Refusal, Rules};
+use aws_lc_rs::rand::SystemRandom;
+use aws_lc_rs::signature::{
+    ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _, RSA_PKCS1_SHA256, RsaKeyPair,
+};
+use aws_lc_rs::{hmac, rsa};
 use axum::body::Body;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
@@ -18,11 +23,6 @@ use axum::routing::get;
 use axum::{Json, Router};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use parking_lot::Mutex;
-use ring::rand::SystemRandom;
-use ring::signature::{
-    ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, RSA_PKCS1_SHA256, RsaKeyPair,
-};
-use ring::{hmac, rsa};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
@@ -71,11 +71,8 @@ impl Key {
         let pair = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let point = pair.public_key_raw();
         let part = |range| URL_SAFE_NO_PAD.encode(&point[range]);
-        let signs = EcdsaKeyPair::from_pkcs8(
-            &ECDSA_P256_SHA256_FIXED_SIGNING,
-            &pair.serialize_der(),
-            &SystemRandom::new(),
-        );
+        let signs =
+            EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &pair.serialize_der());
         Self {
             id,
             signs: Signer::P256(signs.unwrap()),
@@ -88,7 +85,7 @@ impl Key {
 
     fn rsa(id: &'static str) -> Self {
         let signs = RsaKeyPair::from_der(RSA).unwrap();
-        let rsa::PublicKeyComponents::<Vec<u8>> { n, e } = signs.public().into();
+        let rsa::PublicKeyComponents::<Vec<u8>> { n, e } = signs.public_key().into();
         let part = |number| URL_SAFE_NO_PAD.encode(number);
         Self {
             id,
@@ -121,7 +118,7 @@ impl Signer {
         match self {
             Self::P256(key) => key.sign(&random, message).unwrap().as_ref().to_vec(),
             Self::Rsa(key) => {
-                let mut signature = vec![0; key.public().modulus_len()];
+                let mut signature = vec![0; key.public_modulus_len()];
                 key.sign(&RSA_PKCS1_SHA256, &random, message, &mut signature)
                     .unwrap();
                 signature

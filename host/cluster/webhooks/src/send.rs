@@ -23,7 +23,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, pem::PemObject as _};
-use tokio_rustls::rustls::{ClientConfig, RootCertStore};
+use tokio_rustls::rustls::{self, ClientConfig, RootCertStore, crypto::aws_lc_rs};
 use tokio_util::task::AbortOnDropHandle;
 use url::Host;
 
@@ -105,6 +105,9 @@ pub enum SendError {
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum TrustError {
+    /// The algorithms of this build allow no version of TLS.
+    #[error("TLS cannot be set up")]
+    Tls(#[from] rustls::Error),
     /// It cannot be read, or is no PEM.
     #[error("{path}: {reason}")]
     File {
@@ -142,11 +145,8 @@ impl Sender {
         if let Some(path) = authorities {
             add_file(&mut roots, path)?;
         }
-        #[expect(
-            deprecated,
-            reason = "aws-lc, which would replace ring, is a large build in C"
-        )]
-        let config = ClientConfig::builder()
+        let config = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
+            .with_safe_default_protocol_versions()?
             .with_root_certificates(roots)
             .with_no_client_auth();
         Ok(Self {

@@ -346,11 +346,7 @@ async fn a_peer_that_does_not_read_its_answer_is_dropped() {
 #[tokio::test]
 async fn a_handshake_counts_as_a_connection_until_its_deadline() {
     // The handshake never gets far enough to need a certificate.
-    #[expect(
-        deprecated,
-        reason = "aws-lc, which would replace ring, is a large build in C"
-    )]
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let tls = rustls::ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()

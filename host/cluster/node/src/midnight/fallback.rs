@@ -9,7 +9,7 @@ use aureole_gateway::{FallbackBody, FallbackServer};
 use aureole_telemetry::causes;
 use bytes::Bytes;
 use reqwest::{Body, Client, StatusCode, header::CONTENT_TYPE, redirect};
-use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::ring};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::aws_lc_rs};
 
 /// How long the server may take to accept a connection.
 const CONNECT_WAIT: Duration = Duration::from_secs(10);
@@ -26,11 +26,7 @@ impl HttpFallback {
     pub(crate) fn new(url: &str) -> io::Result<Self> {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        #[expect(
-            deprecated,
-            reason = "aws-lc, which would replace ring, is a large build in C"
-        )]
-        let tls = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let tls = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
             .with_safe_default_protocol_versions()
             .map_err(io::Error::other)?;
         let client = Client::builder()

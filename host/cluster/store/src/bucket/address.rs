@@ -82,7 +82,6 @@ mod http {
 
     use futures::{StreamExt as _, TryStreamExt as _};
     use reqwest::{Client, ClientBuilder, RequestBuilder, Response, StatusCode, redirect};
-    use tokio_rustls::rustls::crypto::ring;
 
     use super::{Address, BlobFile, Body};
     use crate::IdleTimer;
@@ -118,12 +117,6 @@ mod http {
 
     /// Transfers are few and large, so each has its own connection.
     fn client() -> ClientBuilder {
-        // reqwest takes the process's provider. An error means that one is installed already.
-        #[expect(
-            deprecated,
-            reason = "aws-lc, which would replace ring, is a large build in C"
-        )]
-        let _ = ring::default_provider().install_default();
         Client::builder()
             .connect_timeout(S3_PATIENCE)
             .redirect(redirect::Policy::none())

@@ -22,7 +22,6 @@ use object_store::{
     BackoffConfig, ClientConfigKey, ClientOptions, GetOptions, MultipartUpload, ObjectMeta,
     ObjectStore as _, ObjectStoreExt as _, PutMode, RetryConfig, RetryError,
 };
-use tokio_rustls::rustls::crypto::ring;
 
 use super::address::Address;
 use super::credentials::RotatingKey;
@@ -56,12 +55,6 @@ impl S3 {
         let (bucket, prefix) = split(&config.url).ok_or(
             "depot.s3.url must be s3://BUCKET/PREFIX, of letters, digits, `-`, `_`, `.` and `/`",
         )?;
-        // reqwest takes the process's provider. An error means that one is installed already.
-        #[expect(
-            deprecated,
-            reason = "aws-lc, which would replace ring, is a large build in C"
-        )]
-        let _ = ring::default_provider().install_default();
         let mut builder = AmazonS3Builder::from_env()
             .with_client_options(client_options())
             .with_bucket_name(bucket)
