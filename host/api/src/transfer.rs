@@ -222,7 +222,7 @@ fn pieces(bytes: &Bytes) -> impl Iterator<Item = Bytes> + Send + use<> {
 mod tests {
     #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-    use futures::executor::block_on;
+    use futures::FutureExt as _;
 
     use super::*;
 
@@ -231,7 +231,7 @@ mod tests {
         let bytes = Bytes::from(vec![7; CHUNK_BYTES + 1]);
         let parts = stream::iter([Ok(bytes.clone())]).boxed();
         let messages = put_parts(&[1; 32], bytes.len() as u64, parts);
-        let sent: Vec<PutBlobRequest> = block_on(messages.collect());
+        let sent: Vec<PutBlobRequest> = messages.collect().now_or_never().unwrap();
         let lengths: Vec<usize> = sent.iter().map(|message| message.bytes.len()).collect();
         assert_eq!(lengths, [0, CHUNK_BYTES, 1]);
         let head = sent.first().unwrap().head.clone().unwrap();
@@ -240,7 +240,7 @@ mod tests {
 
     #[test]
     fn an_empty_part_still_tells_the_length_of_the_whole() {
-        let sent: Vec<_> = block_on(chunks(9, &Bytes::new()).collect());
+        let sent: Vec<_> = chunks(9, &Bytes::new()).collect().now_or_never().unwrap();
         assert_eq!(sent.len(), 1);
         assert_eq!(sent.first().unwrap().as_ref().unwrap().total, 9);
     }

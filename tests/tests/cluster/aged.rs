@@ -24,7 +24,7 @@ const END: Duration = Duration::from_secs(30);
 const AGE: Duration = Duration::from_secs(2 * 60 * 60);
 
 /// Few, so that the log of the old tasks is purged soon.
-const SNAPSHOT_ENTRIES: u32 = 20;
+pub(crate) const SNAPSHOT_ENTRIES: u32 = 20;
 
 /// Proofs by the ids of their tasks.
 pub(crate) type Proofs = BTreeMap<String, Vec<u8>>;

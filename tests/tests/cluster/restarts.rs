@@ -9,9 +9,10 @@ use std::time::Duration;
 
 use aureole_client::rest::TaskState;
 use aureole_store::Blobs as _;
-use aureole_tests::cluster::Layout;
-use aureole_tests::{PATIENCE, binary, preimage_input, released_binary};
+use aureole_tests::cluster::{Cluster, Layout};
+use aureole_tests::{PATIENCE, binary, plugin, preimage_input, released_binary};
 
+use crate::aged::{SNAPSHOT_ENTRIES, snapshot};
 use crate::story::{calm, clients, ends_well, rounds};
 
 /// What a process may take to end well.
@@ -84,6 +85,38 @@ async fn an_upgrade_from_the_released_program_stores_and_elects_with_either_lead
         ends_well(cluster, &recorded).await
     })
     .await
+}
+
+#[tokio::test]
+#[ignore = "builds the released program, unless AUREOLE_RELEASED names it"]
+async fn an_upgrade_from_the_released_program_sends_a_snapshot_each_way() -> anyhow::Result<()> {
+    for (leader, behind) in [("c1", "c2"), ("c2", "c1")] {
+        let mut cluster = Cluster::start(Layout {
+            program: Some(released_binary()?),
+            snapshot_entries: Some(SNAPSHOT_ENTRIES),
+            ..Layout::default()
+        })
+        .await?;
+        cluster.upload(plugin("preimage")?).await?;
+        cluster.server_mut("c1")?.stop(END)?;
+        cluster.server_mut("c1")?.switch_to(None);
+        cluster.start_server("c1")?;
+        cluster.ready().await?;
+        cluster.hand_over(leader).await?;
+
+        // The leader purges the entries that this member lacks.
+        cluster.server_mut(behind)?.stop(END)?;
+        snapshot(&cluster).await?;
+        cluster.start_server(behind)?;
+        cluster.ready().await?;
+        // Only a member with the whole state can take over.
+        cluster.hand_over(behind).await?;
+        let client = cluster.client(behind)?;
+        let task = client.submit_to("preimage", &preimage_input(1)).await?;
+        let task = client.wait_task(&task.id, PATIENCE, |_| {}).await?;
+        assert_eq!(task.state, TaskState::Done);
+    }
+    Ok(())
 }
 
 async fn roll(before: PathBuf) -> anyhow::Result<()> {

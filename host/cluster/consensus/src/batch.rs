@@ -7,7 +7,6 @@ use std::fmt;
 use std::sync::Arc;
 
 use aureole_ledger::Command;
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// Commands that share a log entry, in decoded and encoded form.
 #[derive(Clone)]
@@ -74,16 +73,9 @@ impl PartialEq for Batch {
 
 impl Eq for Batch {}
 
-impl Serialize for Batch {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_bytes(self.bytes())
-    }
-}
-
-impl<'de> Deserialize<'de> for Batch {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let bytes = Vec::<u8>::deserialize(deserializer)?;
-        Self::decode(&bytes).map_err(de::Error::custom)
+impl fmt::Display for Batch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} commands", self.0.commands.len())
     }
 }
 

@@ -14,10 +14,9 @@ use std::sync::Arc;
 use aureole_channels::NoDialer;
 use openraft::RaftLogReader as _;
 use openraft::RaftSnapshotBuilder as _;
-use openraft::storage::{
-    RaftLogStorage as _, RaftLogStorageExt as _, RaftStateMachine as _, Snapshot,
-};
-use openraft::testing::{StoreBuilder, Suite, blank_ent, membership_ent};
+use openraft::storage::{RaftLogStorage as _, RaftLogStorageExt as _, RaftStateMachine as _};
+use openraft::testing::log::{StoreBuilder, Suite};
+use openraft::testing::{blank_ent, membership_ent};
 use openraft::{EntryPayload, Vote};
 use tempfile::TempDir;
 
@@ -32,7 +31,7 @@ use crate::log::{
 };
 use crate::machine::Machine;
 use crate::network::Network;
-use crate::raft::{Batch, Entry, LogId, Member, StorageError, Types};
+use crate::raft::{Batch, Entry, LogId, Member, Snapshot, Types};
 use crate::snapshot::{SnapshotError, SnapshotFile, SnapshotState, Stored};
 
 /// Bytes by which a log's file grows.
@@ -41,7 +40,7 @@ const CHUNK: usize = 1024 * 1024;
 struct Builder;
 
 impl StoreBuilder<Types, LogStore, Machine, TempDir> for Builder {
-    async fn build(&self) -> Result<(TempDir, LogStore, Machine), StorageError> {
+    async fn build(&self) -> Result<(TempDir, LogStore, Machine), openraft::StorageError<Types>> {
         let dir = tempfile::tempdir().unwrap();
         let log = LogStore::open(dir.path()).unwrap();
         let machine = machine(&dir).unwrap();
@@ -65,7 +64,7 @@ fn open(dir: &TempDir, purged: Option<LogId>) -> Result<Machine, SnapshotError> 
 }
 
 fn position(index: u64) -> LogId {
-    openraft::testing::log_id(1, 1, index)
+    openraft::testing::log_id::<Types>(1, 1, index)
 }
 
 fn register(index: u64, component: &str) -> Entry {
@@ -87,9 +86,9 @@ fn batch(command: Command) -> Batch {
     Batch::of(vec![command], &[encoded])
 }
 
-#[test]
-fn the_stores_pass_openrafts_suite() {
-    Suite::test_all(Builder).unwrap();
+#[tokio::test]
+async fn the_stores_pass_openrafts_suite() {
+    Suite::test_all(Builder).await.unwrap();
 }
 
 #[tokio::test]
@@ -250,7 +249,7 @@ async fn a_machine_starts_from_its_snapshot() {
         membership_ent::<Types>(1, 1, 1, vec![[1].into()]),
         register(2, "a"),
     ];
-    let answers = first.apply(entries).await.unwrap();
+    let answers = first.apply_entries(entries).await.unwrap();
     assert!(matches!(
         answers[1].0[..],
         [Outcome::PluginRegistered { created: true, .. }]
@@ -275,7 +274,7 @@ async fn a_machine_starts_from_its_snapshot() {
 async fn an_interrupted_snapshot_is_removed_and_the_old_one_stands() {
     let dir = tempfile::tempdir().unwrap();
     let mut first = machine(&dir).unwrap();
-    first.apply(vec![register(1, "a")]).await.unwrap();
+    first.apply_entries(vec![register(1, "a")]).await.unwrap();
     first
         .get_snapshot_builder()
         .await
@@ -289,7 +288,7 @@ async fn an_interrupted_snapshot_is_removed_and_the_old_one_stands() {
 }
 
 /// A snapshot of everything that a machine applied.
-async fn snapshot(machine: &mut Machine) -> Snapshot<Types> {
+async fn snapshot(machine: &mut Machine) -> Snapshot {
     let mut builder = machine.get_snapshot_builder().await;
     builder.build_snapshot().await.unwrap()
 }
@@ -298,9 +297,9 @@ async fn snapshot(machine: &mut Machine) -> Snapshot<Types> {
 async fn a_snapshot_that_was_begun_before_another_was_installed_does_not_replace_it() {
     let (here, there) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (mut member, mut leader) = (machine(&here).unwrap(), machine(&there).unwrap());
-    member.apply(vec![register(1, "a")]).await.unwrap();
+    member.apply_entries(vec![register(1, "a")]).await.unwrap();
     let entries = vec![register(1, "a"), register(2, "b")];
-    leader.apply(entries).await.unwrap();
+    leader.apply_entries(entries).await.unwrap();
     let sent = snapshot(&mut leader).await;
     let mut begun = member.get_snapshot_builder().await;
     let installed = member.install_snapshot(&sent.meta, sent.snapshot).await;
@@ -315,10 +314,10 @@ async fn a_snapshot_that_was_begun_before_another_was_installed_does_not_replace
 async fn a_member_that_was_killed_while_it_installed_a_snapshot_starts_from_it() {
     let (here, there) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (mut member, mut leader) = (machine(&here).unwrap(), machine(&there).unwrap());
-    member.apply(vec![register(1, "a")]).await.unwrap();
+    member.apply_entries(vec![register(1, "a")]).await.unwrap();
     snapshot(&mut member).await;
     let entries = vec![register(1, "a"), register(2, "b")];
-    leader.apply(entries).await.unwrap();
+    leader.apply_entries(entries).await.unwrap();
     let Snapshot { meta, snapshot } = snapshot(&mut leader).await;
     let state = snapshot.read().unwrap();
     let file = SnapshotFile::open(here.path()).unwrap();
@@ -336,7 +335,7 @@ async fn a_member_that_was_killed_while_it_installed_a_snapshot_starts_from_it()
 async fn a_snapshot_received_twice_stays_on_disk_until_raft_has_handled_both() {
     let (here, there) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let mut leader = machine(&there).unwrap();
-    leader.apply(vec![register(1, "a")]).await.unwrap();
+    leader.apply_entries(vec![register(1, "a")]).await.unwrap();
     let Snapshot { meta, snapshot } = snapshot(&mut leader).await;
     let state = snapshot.read().unwrap();
     let (file, stored) = (
@@ -360,8 +359,11 @@ async fn a_snapshot_is_built_while_another_is_installed() {
     for round in 0..50 {
         let (first, second) = (2 * round + 1, 2 * round + 2);
         let entries = [first, second].map(|index| register(index, &index.to_string()));
-        member.apply([entries[0].clone()]).await.unwrap();
-        leader.apply(entries).await.unwrap();
+        member
+            .apply_entries(vec![entries[0].clone()])
+            .await
+            .unwrap();
+        leader.apply_entries(entries.into()).await.unwrap();
         let sent = snapshot(&mut leader).await;
         let mut begun = member.get_snapshot_builder().await;
         let built = tokio::spawn(async move { begun.build_snapshot().await });
@@ -378,7 +380,7 @@ async fn a_snapshot_is_built_while_another_is_installed() {
 async fn a_snapshot_of_a_newer_build_stops_the_start_and_says_so() {
     let dir = tempfile::tempdir().unwrap();
     let mut first = machine(&dir).unwrap();
-    first.apply(vec![register(1, "a")]).await.unwrap();
+    first.apply_entries(vec![register(1, "a")]).await.unwrap();
     snapshot(&mut first).await;
     let path = dir.path().join("snapshot");
     let mut newer = std::fs::read(&path).unwrap();
@@ -394,7 +396,7 @@ async fn a_snapshot_of_a_newer_build_stops_the_start_and_says_so() {
 async fn one_flipped_bit_in_a_snapshot_is_noticed_anywhere() {
     let dir = tempfile::tempdir().unwrap();
     let mut first = machine(&dir).unwrap();
-    first.apply(vec![register(1, "a")]).await.unwrap();
+    first.apply_entries(vec![register(1, "a")]).await.unwrap();
     first
         .get_snapshot_builder()
         .await
@@ -428,7 +430,7 @@ async fn one_flipped_bit_in_a_snapshot_is_noticed_anywhere() {
 async fn a_snapshot_is_read_lazily_and_rebuilt_if_it_is_damaged() {
     let dir = tempfile::tempdir().unwrap();
     let mut machine = machine(&dir).unwrap();
-    machine.apply(vec![register(1, "a")]).await.unwrap();
+    machine.apply_entries(vec![register(1, "a")]).await.unwrap();
     snapshot(&mut machine).await;
     let path = dir.path().join("snapshot");
     let mut bytes = std::fs::read(&path).unwrap();
@@ -438,7 +440,7 @@ async fn a_snapshot_is_read_lazily_and_rebuilt_if_it_is_damaged() {
     for _ in 0..2 {
         let told = machine.get_current_snapshot().await.unwrap().unwrap();
         assert_eq!(told.meta.last_log_id, Some(position(1)));
-        assert!(matches!(*told.snapshot, SnapshotState::InFile(_)));
+        assert!(matches!(told.snapshot, SnapshotState::InFile(_)));
     }
     let told = machine.get_current_snapshot().await.unwrap().unwrap();
     assert!(told.snapshot.read().is_err());
@@ -472,7 +474,7 @@ fn a_snapshot_that_cannot_be_read_is_refused_by_name() {
 async fn a_damaged_snapshot_from_a_peer_changes_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let mut machine = machine(&dir).unwrap();
-    machine.apply(vec![register(1, "a")]).await.unwrap();
+    machine.apply_entries(vec![register(1, "a")]).await.unwrap();
     let before = machine.applied_state().await.unwrap();
     let mut snapshot = machine
         .get_snapshot_builder()
@@ -481,7 +483,7 @@ async fn a_damaged_snapshot_from_a_peer_changes_nothing() {
         .await
         .unwrap();
     snapshot.meta.last_log_id = Some(position(9));
-    let SnapshotState::Read(state) = &mut *snapshot.snapshot else {
+    let SnapshotState::Read(state) = &mut snapshot.snapshot else {
         panic!("it was just built")
     };
     state[60] ^= 1;
@@ -504,7 +506,7 @@ async fn a_damaged_snapshot_from_a_peer_changes_nothing() {
 
 #[tokio::test]
 async fn a_member_without_an_address_is_unreachable() {
-    use openraft::network::{RPCOption, RaftNetwork as _, RaftNetworkFactory as _};
+    use openraft::network::{RPCOption, RaftNetworkFactory as _, RaftNetworkV2 as _};
     let identity = Identity::draw("tests", 1).unwrap();
     let dir = tempfile::tempdir().unwrap();
     let log = LogStore::open(dir.path()).unwrap();
@@ -526,7 +528,7 @@ async fn a_member_without_an_address_is_unreachable() {
     let vote = openraft::raft::VoteRequest::new(Vote::new(1, 1), None);
     let error = peer.vote(vote, option).await.unwrap_err();
     assert!(
-        matches!(&error, openraft::error::RPCError::Unreachable(_)),
+        matches!(&error, openraft::errors::RPCError::Unreachable(_)),
         "{error}"
     );
     assert!(error.to_string().contains("10.0.0.9:1"), "{error}");

@@ -10,11 +10,12 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use openraft::raft::{AppendEntriesResponse, VoteResponse};
+use openraft::impls::leader_id_adv::LeaderId;
+use openraft::raft::{AppendError, AppendResult, VoteResponse};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::stop::Stop;
-use crate::raft::{self, Member};
+use crate::raft::{self, Member, Types};
 
 /// A position in the log.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -49,6 +50,7 @@ pub(crate) struct SnapshotMeta {
     /// The entry that has the membership.
     membership_at: Option<LogId>,
     membership: Membership,
+    /// Releases up to 0.2.0 read it, and only show it.
     id: String,
 }
 
@@ -73,7 +75,7 @@ pub(crate) struct VoteReply {
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum AppendReply {
     Success,
-    /// It has accepted only the entries up to this one.
+    /// No release sends this. It holds the number of the later answers.
     PartialSuccess(Option<LogId>),
     /// It lacks the entry before the first one.
     Conflict,
@@ -93,10 +95,8 @@ impl From<raft::LogId> for LogId {
 
 impl From<LogId> for raft::LogId {
     fn from(id: LogId) -> Self {
-        Self::new(
-            openraft::CommittedLeaderId::new(id.term, id.leader),
-            id.index,
-        )
+        let (term, node_id) = (id.term, id.leader);
+        Self::new(LeaderId { term, node_id }, id.index)
     }
 }
 
@@ -113,7 +113,10 @@ impl From<raft::Vote> for Vote {
 impl From<Vote> for raft::Vote {
     fn from(vote: Vote) -> Self {
         Self {
-            leader_id: openraft::LeaderId::new(vote.term, vote.candidate),
+            leader_id: LeaderId {
+                term: vote.term,
+                node_id: vote.candidate,
+            },
             committed: vote.is_committed,
         }
     }
@@ -131,7 +134,10 @@ impl From<&openraft::Membership<u64, Member>> for Membership {
 
 impl From<Membership> for openraft::Membership<u64, Member> {
     fn from(membership: Membership) -> Self {
-        Self::new(membership.voters, membership.members)
+        // openraft has never written a voter without its address.
+        let known = membership.members;
+        Self::new(membership.voters.clone(), known.clone())
+            .unwrap_or_else(|_| Self::new_with_defaults(membership.voters, known.into_keys()))
     }
 }
 
@@ -141,7 +147,7 @@ impl From<raft::SnapshotMeta> for SnapshotMeta {
             last: meta.last_log_id.map(LogId::from),
             membership_at: meta.last_membership.log_id().map(LogId::from),
             membership: meta.last_membership.membership().into(),
-            id: meta.snapshot_id,
+            id: String::new(),
         }
     }
 }
@@ -152,13 +158,12 @@ impl From<SnapshotMeta> for raft::SnapshotMeta {
         Self {
             last_log_id: meta.last.map(LogId::into),
             last_membership: raft::StoredMembership::new(membership_at, meta.membership.into()),
-            snapshot_id: meta.id,
         }
     }
 }
 
-impl From<openraft::raft::VoteRequest<u64>> for VoteRequest {
-    fn from(request: openraft::raft::VoteRequest<u64>) -> Self {
+impl From<openraft::raft::VoteRequest<Types>> for VoteRequest {
+    fn from(request: openraft::raft::VoteRequest<Types>) -> Self {
         Self {
             vote: request.vote.into(),
             newest: request.last_log_id.map(LogId::from),
@@ -166,14 +171,14 @@ impl From<openraft::raft::VoteRequest<u64>> for VoteRequest {
     }
 }
 
-impl From<VoteRequest> for openraft::raft::VoteRequest<u64> {
+impl From<VoteRequest> for openraft::raft::VoteRequest<Types> {
     fn from(request: VoteRequest) -> Self {
         Self::new(request.vote.into(), request.newest.map(LogId::into))
     }
 }
 
-impl From<VoteResponse<u64>> for VoteReply {
-    fn from(reply: VoteResponse<u64>) -> Self {
+impl From<VoteResponse<Types>> for VoteReply {
+    fn from(reply: VoteResponse<Types>) -> Self {
         Self {
             vote: reply.vote.into(),
             is_granted: reply.vote_granted,
@@ -182,7 +187,7 @@ impl From<VoteResponse<u64>> for VoteReply {
     }
 }
 
-impl From<VoteReply> for VoteResponse<u64> {
+impl From<VoteReply> for VoteResponse<Types> {
     fn from(reply: VoteReply) -> Self {
         Self {
             vote: reply.vote.into(),
@@ -192,26 +197,31 @@ impl From<VoteReply> for VoteResponse<u64> {
     }
 }
 
-impl From<AppendEntriesResponse<u64>> for AppendReply {
-    fn from(reply: AppendEntriesResponse<u64>) -> Self {
-        match reply {
-            AppendEntriesResponse::Success => Self::Success,
-            AppendEntriesResponse::PartialSuccess(last) => {
-                Self::PartialSuccess(last.map(LogId::from))
-            }
-            AppendEntriesResponse::Conflict => Self::Conflict,
-            AppendEntriesResponse::HigherVote(vote) => Self::HigherVote(vote.into()),
+impl From<AppendResult<Types>> for AppendReply {
+    fn from(result: AppendResult<Types>) -> Self {
+        match result {
+            Ok(_) => Self::Success,
+            Err(AppendError::Conflict { .. }) => Self::Conflict,
+            Err(AppendError::HigherVote(vote)) => Self::HigherVote(vote.into()),
         }
     }
 }
 
-impl From<AppendReply> for AppendEntriesResponse<u64> {
-    fn from(reply: AppendReply) -> Self {
-        match reply {
-            AppendReply::Success => Self::Success,
-            AppendReply::PartialSuccess(last) => Self::PartialSuccess(last.map(LogId::into)),
-            AppendReply::Conflict => Self::Conflict,
-            AppendReply::HigherVote(vote) => Self::HigherVote(vote.into()),
+impl AppendReply {
+    /// What this answer says of an append of the entries after `previous` and up to `last`. `None` if no member would
+    /// give it.
+    pub(crate) fn result(
+        self,
+        previous: Option<raft::LogId>,
+        last: Option<raft::LogId>,
+    ) -> Option<AppendResult<Types>> {
+        match self {
+            Self::Success => Some(Ok(last)),
+            Self::PartialSuccess(_) => None,
+            Self::Conflict => {
+                previous.map(|log_id| Err(AppendError::Conflict { log_id, hint: None }))
+            }
+            Self::HigherVote(vote) => Some(Err(AppendError::HigherVote(vote.into()))),
         }
     }
 }

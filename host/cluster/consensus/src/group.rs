@@ -11,18 +11,16 @@ mod reads;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
 
 use aureole_leadership::MemberHealth;
-use openraft::ServerState;
-use openraft::error::{Fatal, RaftError};
-use openraft::raft::AppendEntriesRequest;
+use openraft::rt::WatchReceiver as _;
+use openraft::{Instant as _, ServerState};
 use tokio::sync::{Mutex, RwLock, watch};
 use tokio::time::Instant;
 
 pub(crate) use self::candidacy::{AwaitedSuccessor, stand_when_leaderless};
 pub(crate) use self::founding::{alone, found};
-pub(crate) use self::halt::Halt;
+pub(crate) use self::halt::{Halt, shut_down};
 pub(crate) use self::heartbeats::send_heartbeats_during_writes;
 pub use self::leader::{CoordinatorStopped, Leader, LeaderWatch};
 pub(crate) use self::leader::{leader_of, watch_leader};
@@ -34,7 +32,6 @@ use crate::log::LogTail;
 use crate::machine::Facts;
 use crate::members::MemberTls;
 use crate::network::Network;
-use crate::network::message::HandOver;
 use crate::proposer::ProposeError;
 use crate::raft::{Member, Metrics, Raft};
 use crate::snapshot::SnapshotFile;
@@ -110,7 +107,7 @@ impl Group {
     /// Returns whether this member leads, and a majority has recently confirmed it.
     pub(crate) fn leads(&self) -> bool {
         let metrics = self.raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         leads(&metrics, &self.network) && !self.has_lapsed(&metrics)
     }
 
@@ -131,7 +128,7 @@ impl Group {
             return Err(ProposeError::Stopped { reason });
         }
         let metrics = self.raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         if let Err(fatal) = &metrics.running_state {
             return Err(ProposeError::Stopped {
                 reason: fatal.to_string(),
@@ -143,25 +140,12 @@ impl Group {
         Ok(())
     }
 
-    /// Drops the lease of the leader that hands over, by setting a vote for the successor in the
-    /// next term. The successor's vote request can then be granted before the lease would end.
-    ///
-    /// openraft has no message for this. But a member follows any vote higher than its own, even
-    /// one in an append, and an uncommitted vote carries no lease. This does not grant the vote:
-    /// only the answer to the successor's own request does, after the logs were compared.
-    #[expect(clippy::result_large_err, reason = "the error is openraft's")]
-    pub(crate) async fn forget_lease(&self, hand_over: &HandOver) -> Result<(), Fatal<u64>> {
-        self.await_successor(hand_over);
-        let append = AppendEntriesRequest {
-            vote: hand_over.successors_vote(),
-            prev_log_id: None,
-            entries: Vec::new(),
-            leader_commit: None,
-        };
-        match self.raft.append_entries(append).await {
-            Ok(_) => Ok(()),
-            Err(RaftError::Fatal(fatal)) => Err(fatal),
-            Err(RaftError::APIError(never)) => match never {},
+    /// Ends this member's leadership if its removal from the group is committed.
+    pub(crate) async fn step_down_if_removed(&self) {
+        let is_leader = self.raft.metrics().borrow_watched().state == ServerState::Leader;
+        if is_leader && self.facts.members(|members| !self.is_in(members)) {
+            // If Raft has stopped, it leads no more either.
+            let _ = self.raft.trigger().refresh_server_state(None, None).await;
         }
     }
 }
@@ -188,7 +172,7 @@ fn has_lapsed(metrics: &Metrics, is_stalled: bool, awaited: Option<AwaitedSucces
 /// Returns whether no majority has answered this leader for so long that the others may have
 /// elected another.
 fn has_lost_quorum(metrics: &Metrics, network: &Network) -> bool {
-    let silence = metrics.millis_since_quorum_ack.map(Duration::from_millis);
+    let silence = metrics.last_quorum_acked.map(|acked| acked.elapsed());
     // A new leader has no acknowledgement yet; its election counts as one.
     if silence.is_none_or(|silence| silence <= network.timeouts.quorum_silence()) {
         return false;

@@ -9,6 +9,7 @@ use aureole_api::internal::v1::raft_server::RaftServer;
 use aureole_leadership::{LeaderParts, MemberHealth};
 use aureole_ledger::{Act, Command, Millis, Outcome, State};
 use aureole_store::TileLog;
+use openraft::rt::WatchReceiver as _;
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, broadcast};
 
@@ -175,7 +176,7 @@ impl Consensus {
 
     /// Returns Raft's current term.
     pub fn term(&self) -> u64 {
-        self.group.raft.metrics().borrow().current_term
+        self.group.raft.metrics().borrow_watched().current_term
     }
 
     /// Returns a watch on the current leader, as far as this member knows it.
@@ -188,7 +189,7 @@ impl Consensus {
     /// writes to a store from theirs.
     pub fn own_entry(&self) -> Option<(u64, u64)> {
         let metrics = self.group.raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         let last = metrics.last_applied?;
         let term = last.leader_id.term;
         let is_own = last.leader_id.node_id == self.id() && term == metrics.current_term;
@@ -235,6 +236,6 @@ impl Consensus {
 
     /// Finishes the current write and closes the log.
     pub async fn shutdown(&self) {
-        self.group.halt.end(&self.group.raft).await;
+        crate::group::shut_down(&self.group.raft).await;
     }
 }

@@ -9,6 +9,7 @@ use aureole_leadership::{
 use futures::StreamExt as _;
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
+use openraft::rt::WatchReceiver as _;
 use tokio::runtime::Handle;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
@@ -22,7 +23,7 @@ pub(crate) async fn drive(group: Arc<Group>, serving: Handle, hang_timeout: Dura
     let health = Arc::clone(&group.fitness);
     let mut judge = Judge::new(group.identity.member, health, serving, hang_timeout);
     let mut transfer = None;
-    while metrics.borrow().running_state.is_ok() {
+    while metrics.borrow_watched().running_state.is_ok() {
         tokio::spawn(ask_voters(Arc::clone(&group)));
         sleep(ROUND).await;
         let write = group.network.last_write();
@@ -40,7 +41,7 @@ pub(crate) async fn drive(group: Arc<Group>, serving: Handle, hang_timeout: Dura
 fn term_and_role(group: &Group, transfer: Option<&JoinHandle<()>>) -> (u64, Role) {
     let has_others = group.voters().len() > 1;
     let metrics = group.raft.metrics();
-    let metrics = metrics.borrow();
+    let metrics = metrics.borrow_watched();
     // A leader on a bad line loses its majority for moments. That must not end its streaks.
     let role = if !metrics.state.is_leader() || !has_others {
         Role::Follower

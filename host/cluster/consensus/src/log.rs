@@ -29,14 +29,15 @@ mod writer;
 
 use std::fmt::{self, Debug};
 use std::fs::{File, TryLockError};
+use std::io;
 use std::ops::RangeBounds;
 use std::path::Path;
 use std::sync::{Arc, Weak, mpsc};
 use std::time::{Duration, Instant};
 
 use aureole_leadership::{Speeds, TimedPart};
-use openraft::storage::{LogFlushed, RaftLogStorage};
-use openraft::{EntryPayload, LogState, OptionalSend, RaftLogReader, StorageIOError};
+use openraft::storage::{IOFlushed, RaftLogStorage};
+use openraft::{EntryPayload, LogState, OptionalSend, RaftLogReader};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
@@ -54,7 +55,7 @@ use self::writer::{Contents, Job, Shared, Writer};
 use crate::batch::Batch;
 use crate::identity::Identity;
 use crate::limits::FOLDER_PATIENCE;
-use crate::raft::{Entry, LogId, StorageError, Types, Vote};
+use crate::raft::{Entry, LogId, Types, Vote};
 use crate::runtime::{prefer, prompt};
 
 /// The Raft log. Cheap to clone; it is closed when the last clone is dropped.
@@ -309,17 +310,20 @@ impl RaftLogReader<Types> for LogStore {
     async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: RB,
-    ) -> Result<Vec<Entry>, StorageError> {
+    ) -> io::Result<Vec<Entry>> {
         // The tail of the log is in memory, so another thread is not worth the cost.
-        self.range(range)
-            .map_err(|error| StorageIOError::read_logs(&error).into())
+        self.range(range).map_err(io::Error::other)
+    }
+
+    async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
+        Ok(self.shared.lock().memory.vote)
     }
 }
 
 impl RaftLogStorage<Types> for LogStore {
     type LogReader = Self;
 
-    async fn get_log_state(&mut self) -> Result<LogState<Types>, StorageError> {
+    async fn get_log_state(&mut self) -> io::Result<LogState<Types>> {
         let contents = self.shared.lock();
         Ok(LogState {
             last_purged_log_id: contents.memory.purged,
@@ -331,34 +335,14 @@ impl RaftLogStorage<Types> for LogStore {
         self.clone()
     }
 
-    async fn save_vote(&mut self, vote: &Vote) -> Result<(), StorageError> {
+    async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
         let vote = *vote;
         self.write(move |writer| writer.vote(vote))
             .await
-            .map_err(|error| StorageIOError::write_vote(&error).into())
+            .map_err(io::Error::other)
     }
 
-    /// Returns the vote that Raft starts with. A member that was the leader when its process ended
-    /// must be elected again.
-    ///
-    /// openraft would let it continue in the same term. But it would not know which entries it has
-    /// acknowledged. It would find out append by append, and already answer reads once the term's
-    /// first entry is applied.
-    async fn read_vote(&mut self) -> Result<Option<Vote>, StorageError> {
-        let contents = self.shared.lock();
-        let memory = &contents.memory;
-        let me = memory.identity.as_ref().map(|identity| identity.member);
-        Ok(memory.vote.map(|vote| Vote {
-            committed: vote.committed && me != Some(vote.leader_id.node_id),
-            ..vote
-        }))
-    }
-
-    async fn append<I>(
-        &mut self,
-        entries: I,
-        callback: LogFlushed<Types>,
-    ) -> Result<(), StorageError>
+    async fn append<I>(&mut self, entries: I, callback: IOFlushed<Types>) -> io::Result<()>
     where
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
@@ -366,25 +350,23 @@ impl RaftLogStorage<Types> for LogStore {
         let entries: Vec<Entry> = entries.into_iter().collect();
         self.write(move |writer| writer.append(entries))
             .await
-            .map_err(|error| StorageIOError::write_logs(&error))?;
-        callback.log_io_completed(Ok(()));
+            .map_err(io::Error::other)?;
+        callback.io_completed(Ok(()));
         Ok(())
     }
 
-    async fn truncate(&mut self, log_id: LogId) -> Result<(), StorageError> {
-        let change = Change::Truncated(log_id.index);
+    async fn truncate_after(&mut self, last: Option<LogId>) -> io::Result<()> {
+        let change = Change::Truncated(last.map_or(0, |last| last.index + 1));
         self.write(move |writer| writer.change(change))
             .await
-            .map_err(|error| StorageIOError::write_logs(&error).into())
+            .map_err(io::Error::other)
     }
 
-    async fn purge(&mut self, log_id: LogId) -> Result<(), StorageError> {
+    async fn purge(&mut self, log_id: LogId) -> io::Result<()> {
         // These are two writes, so that their three syncs do not look like a disk that hangs.
         self.write(move |writer| writer.change(Change::Purged(log_id.into())))
             .await
-            .map_err(|error| StorageIOError::write_logs(&error))?;
-        self.write(Writer::shrink)
-            .await
-            .map_err(|error| StorageIOError::write_logs(&error).into())
+            .map_err(io::Error::other)?;
+        self.write(Writer::shrink).await.map_err(io::Error::other)
     }
 }

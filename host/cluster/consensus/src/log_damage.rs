@@ -29,7 +29,7 @@ const ENTRIES: u64 = 60;
 /// Bytes of a sector.
 const SECTOR: usize = 512;
 
-type Content = (Vec<Entry>, Option<Vote<u64>>);
+type Content = (Vec<Entry>, Option<crate::raft::Vote>);
 
 /// Returns a log's content, or `None` if it does not open.
 async fn content(dir: &Path) -> Option<Content> {
@@ -43,7 +43,7 @@ async fn append(log: &mut LogStore, index: u64, commands: u64) {
     let commands: Vec<Command> = (0..commands).map(|number| command(index, number)).collect();
     let encoded: Vec<_> = commands.iter().map(|one| one.encode().unwrap()).collect();
     let entry = Entry {
-        log_id: openraft::testing::log_id(1, 1, index),
+        log_id: openraft::testing::log_id::<crate::raft::Types>(1, 1, index),
         payload: EntryPayload::Normal(Batch::of(commands, &encoded)),
     };
     log.blocking_append(vec![entry]).await.unwrap();

@@ -2,6 +2,7 @@
 
 mod holds;
 
+use std::io;
 use std::sync::Arc;
 
 use aureole_ledger::commands::{
@@ -10,14 +11,15 @@ use aureole_ledger::commands::{
 };
 use aureole_ledger::{Command, Digest, Outcome, State, StateError, TaskId, TaskKind};
 use aureole_store::{TileLog, TileLogError};
-use openraft::storage::{RaftStateMachine, Snapshot};
-use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, StorageIOError};
+use futures::{Stream, TryStreamExt as _};
+use openraft::storage::{EntryResponder, RaftStateMachine};
+use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder};
 use parking_lot::RwLock;
 use tokio::sync::{Notify, broadcast};
 
 use crate::events::{Event, events_of};
 use crate::limits::{EVENTS_BEHIND_MAX, READERS_PATIENCE, SNAPSHOT_RETRY};
-use crate::raft::{Entry, LogId, Outcomes, SnapshotMeta, StorageError, StoredMembership, Types};
+use crate::raft::{Entry, LogId, Outcomes, Snapshot, SnapshotMeta, StoredMembership, Types};
 use crate::runtime::{apart, behind};
 use crate::snapshot::{SnapshotError, SnapshotFile, SnapshotState, Stored};
 
@@ -135,6 +137,26 @@ impl Machine {
             file,
         })
     }
+
+    /// Applies entries, and tells the subscribers. Readers see the new state when this returns.
+    pub(crate) async fn apply_entries(&self, entries: Vec<Entry>) -> io::Result<Vec<Outcomes>> {
+        let applied = match self.facts.try_apply(entries) {
+            Ok(applied) => applied,
+            // A slow reader holds the lock, and this thread must keep sending heartbeats.
+            Err(entries) => {
+                let facts = Arc::clone(&self.facts);
+                let applied =
+                    apart(move || facts.applied.write().apply_all(entries, &facts.log)).await;
+                applied.map_err(io::Error::other)?
+            }
+        };
+        let (answers, events) = applied;
+        events
+            .into_iter()
+            .for_each(|event| self.facts.publish(event));
+        self.facts.wake.notify_one();
+        Ok(answers)
+    }
 }
 
 impl Applied {
@@ -233,36 +255,26 @@ async fn blocking<T: Send + 'static>(
 }
 
 impl RaftStateMachine<Types> for Machine {
+    type SnapshotData = SnapshotState;
     type SnapshotBuilder = Builder;
 
-    async fn applied_state(&mut self) -> Result<(Option<LogId>, StoredMembership), StorageError> {
+    async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
         let applied = self.facts.applied.read();
         Ok((applied.last, applied.membership.clone()))
     }
 
-    async fn apply<I>(&mut self, entries: I) -> Result<Vec<Outcomes>, StorageError>
+    async fn apply<S>(&mut self, entries: S) -> io::Result<()>
     where
-        I: IntoIterator<Item = Entry> + OptionalSend,
-        I::IntoIter: OptionalSend,
+        S: Stream<Item = io::Result<EntryResponder<Types>>> + Unpin + OptionalSend,
     {
-        let entries: Vec<Entry> = entries.into_iter().collect();
-        let last = entries.last().map(|entry| entry.log_id);
-        let applied = match self.facts.try_apply(entries) {
-            Ok(applied) => applied,
-            // A slow reader holds the lock, and this thread must keep sending heartbeats.
-            Err(entries) => {
-                let facts = Arc::clone(&self.facts);
-                let applied =
-                    apart(move || facts.applied.write().apply_all(entries, &facts.log)).await;
-                applied.map_err(|error| StorageIOError::apply(last.unwrap_or_default(), &error))?
+        let (entries, responders): (Vec<_>, Vec<_>) = entries.try_collect().await?;
+        let answers = self.apply_entries(entries).await?;
+        for (responder, answer) in responders.into_iter().zip(answers) {
+            if let Some(responder) = responder {
+                responder.send(answer);
             }
-        };
-        let (answers, events) = applied;
-        events
-            .into_iter()
-            .for_each(|event| self.facts.publish(event));
-        self.facts.wake.notify_one();
-        Ok(answers)
+        }
+        Ok(())
     }
 
     async fn get_snapshot_builder(&mut self) -> Builder {
@@ -276,15 +288,11 @@ impl RaftStateMachine<Types> for Machine {
         }
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Result<Box<SnapshotState>, StorageError> {
-        Ok(Box::new(SnapshotState::Read(Vec::new())))
-    }
-
     async fn install_snapshot(
         &mut self,
         meta: &SnapshotMeta,
-        snapshot: Box<SnapshotState>,
-    ) -> Result<(), StorageError> {
+        snapshot: SnapshotState,
+    ) -> io::Result<()> {
         let (file, meta_sent) = (self.file.clone(), meta.clone());
         let install = move || {
             let state = snapshot.read()?;
@@ -293,9 +301,7 @@ impl RaftStateMachine<Types> for Machine {
                 state,
             })
         };
-        let state = blocking(install)
-            .await
-            .map_err(|error| StorageIOError::write_snapshot(Some(meta.signature()), &error))?;
+        let state = blocking(install).await.map_err(io::Error::other)?;
         let new = Applied {
             state,
             last: meta.last_log_id,
@@ -308,13 +314,13 @@ impl RaftStateMachine<Types> for Machine {
             drop(old);
         })
         .await
-        .map_err(|error| StorageIOError::write_state_machine(&error))?;
+        .map_err(io::Error::other)?;
         self.facts.publish(Event::Replaced);
         self.facts.wake.notify_one();
         Ok(())
     }
 
-    async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<Types>>, StorageError> {
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
         let file = self.file.clone();
         // Only the header: openraft repeats this call for a member that does not answer, and no
         // entry is applied meanwhile. The state itself is read and checked when it is sent.
@@ -326,11 +332,11 @@ impl RaftStateMachine<Types> for Machine {
                 let mut builder = self.get_snapshot_builder().await;
                 return builder.build_snapshot().await.map(Some);
             }
-            read => read.map_err(|error| StorageIOError::read_snapshot(None, &error))?,
+            read => read.map_err(io::Error::other)?,
         };
         Ok(meta.map(|meta| Snapshot {
             meta,
-            snapshot: Box::new(SnapshotState::InFile(self.file.clone())),
+            snapshot: SnapshotState::InFile(self.file.clone()),
         }))
     }
 }
@@ -362,15 +368,14 @@ impl Builder {
 }
 
 impl RaftSnapshotBuilder<Types> for Builder {
-    async fn build_snapshot(&mut self) -> Result<Snapshot<Types>, StorageError> {
-        let taken = || StorageIOError::write_snapshot(None, &SnapshotError::Stopped);
+    type SnapshotData = SnapshotState;
+
+    async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
+        let taken = || io::Error::other(SnapshotError::Stopped);
         let applied = self.applied.take().ok_or_else(taken)?;
-        let last = applied.last;
-        let position = last.map_or_else(|| "empty".to_owned(), |last| last.to_string());
         let meta = SnapshotMeta {
-            last_log_id: last,
+            last_log_id: applied.last,
             last_membership: applied.membership.clone(),
-            snapshot_id: position,
         };
         let applied = Arc::new(applied);
         let mut has_warned = false;
@@ -384,17 +389,14 @@ impl RaftSnapshotBuilder<Types> for Builder {
                     }
                     tokio::time::sleep(SNAPSHOT_RETRY).await;
                 }
-                Err(error) => {
-                    let signature = Some(meta.signature());
-                    return Err(StorageIOError::write_snapshot(signature, &error).into());
-                }
+                Err(error) => return Err(io::Error::other(error)),
             }
         };
         // Freeing many tasks takes a while, and this thread must keep sending heartbeats.
         let _ = behind(move || drop(applied)).await;
         Ok(Snapshot {
             meta: stored.meta,
-            snapshot: Box::new(SnapshotState::Read(stored.state)),
+            snapshot: SnapshotState::Read(stored.state),
         })
     }
 }

@@ -1,10 +1,10 @@
 //! Shows and changes the members of the group.
 //!
 //! The leader carries out every change; other members forward it once. A new member is a learner
-//! until it has caught up. Then it becomes a voter by joint consensus, so there are never two
+//! until it has caught up. Then it becomes a voter. One voter comes or goes at a time, so there are never two
 //! independent majorities. No voter comes or goes unless the rule in `safety` allows it.
 //!
-//! Joint consensus takes two log entries. If the leader is lost between them, or the majority is
+//! A leader of 0.2.0 takes two log entries for that, by joint consensus. If it is lost between them, or the majority is
 //! slow, only the first is written. Then every decision needs a majority of both the old and the
 //! new voters. `MemberStatus::will_vote` shows this state, and repeating the same change writes the
 //! second entry.

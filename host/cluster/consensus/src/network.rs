@@ -5,10 +5,10 @@
 //! Each call is one request and its answer. An `Ok` is always an answer that the member gave.
 //!
 //! openraft decides by the kind of error what it does next:
-//! - *unreachable*: it waits `BACKOFF`. There is no answer, or another member answers at that address.
+//! - *unreachable*: it waits `BACKOFF`. There is no answer, another member answers at that address, or the
+//!   member's Raft has stopped.
 //! - *timeout*: it tries again at the next heartbeat.
 //! - *network*: it tries again at once. The message was damaged on its way.
-//! - *remote error*: the member's Raft has stopped.
 
 pub(crate) mod message;
 mod serve;
@@ -26,15 +26,14 @@ use aureole_api::internal::v1::raft_client::RaftClient;
 use aureole_channels::{Channel, Channels, Dial, DialError};
 use aureole_leadership::Report;
 use aureole_ledger::CertificateId;
-use openraft::error::{
-    Fatal, NetworkError, PayloadTooLarge, RPCError, RaftError, RemoteError, ReplicationClosed,
-    StreamingError, Timeout, Unreachable,
+use openraft::OptionalSend;
+use openraft::errors::{
+    NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable,
 };
-use openraft::network::{Backoff, RPCOption, RPCTypes, RaftNetwork, RaftNetworkFactory};
+use openraft::network::{Backoff, RPCOption, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, VoteRequest, VoteResponse,
 };
-use openraft::{OptionalSend, Snapshot};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
@@ -49,8 +48,8 @@ use crate::limits::{
     APPEND_BYTES_MAX, APPEND_BYTES_MIN, BACKOFF, HELLO_PATIENCE, MESSAGE_BYTES_MAX,
 };
 use crate::log::{LogTail, WriteTime};
-use crate::raft::{LogId, Member, Types, Vote};
-use crate::snapshot::{SnapshotError, SnapshotFile};
+use crate::raft::{LogId, Member, Snapshot, Types, Vote};
+use crate::snapshot::{SnapshotError, SnapshotFile, SnapshotState};
 use crate::timeouts::Timeouts;
 
 /// The header of an answer to `Hello` that has the position of the member's newest entry.
@@ -92,6 +91,9 @@ pub(crate) enum PeerError {
         address: String,
         waited: Duration,
     },
+    /// The member answers, but its Raft has stopped.
+    #[error("member {target} has stopped: {stop}")]
+    Stopped { target: u64, stop: Stop },
     /// The snapshot for the member cannot be read here.
     #[error("the snapshot for member {target} cannot be read")]
     Snapshot {
@@ -127,16 +129,11 @@ pub(crate) struct Peer {
     target: u64,
     member: Member,
     network: Network,
-    /// Whether the member has answered an append on this connection.
-    has_answered: bool,
     /// The current estimate of how many bytes of entries reach the member in time.
     append_bytes: usize,
 }
 
-/// The answer of a member's Raft to an append.
-type Answer = Result<AppendEntriesResponse<u64>, Fatal<u64>>;
-
-type RpcError = RPCError<u64, Member, RaftError<u64>>;
+type RpcError = RPCError<Types>;
 
 // === impl Network ===
 
@@ -181,7 +178,6 @@ impl Network {
             target,
             member: member.clone(),
             network: self.clone(),
-            has_answered: false,
             append_bytes: APPEND_BYTES_MAX,
         }
     }
@@ -300,17 +296,36 @@ impl Peer {
         refused(self.target, &self.member.address, status)
     }
 
-    /// Sends an append and waits for its answer.
-    async fn append(&mut self, request: v1::RaftRequest) -> Result<Answer, PeerError> {
-        let patience = self.network.timeouts.member_silence();
+    fn stopped(&self, stop: Stop) -> PeerError {
+        let target = self.target;
+        PeerError::Stopped { target, stop }
+    }
+
+    /// Sends as many entries as reach the member in time. openraft sends the rest with its next call.
+    async fn append(
+        &mut self,
+        append: &AppendEntriesRequest<Types>,
+    ) -> Result<AppendResult<Types>, PeerError> {
+        let encoded = encode_append(append, self.append_bytes);
+        let (payload, last) = encoded.map_err(|source| self.failed(source))?;
+        let (bytes, asked) = (payload.len(), Instant::now());
+        let request = self.request(payload);
         let send = |mut client: RaftClient<Channel>| async move { client.append(request).await };
-        let answer: Result<AppendReply, Stop> = self.call(patience, send).await?;
-        if answer.is_ok() {
-            self.has_answered = true;
-            let mut answers = self.network.answers.lock();
-            answers.insert(self.target, Instant::now());
-        }
-        Ok(answer.map(AppendReply::into).map_err(Stop::into))
+        let timeouts = self.network.timeouts;
+        let answer: Result<Result<AppendReply, Stop>, _> =
+            self.call(timeouts.member_silence(), send).await;
+        let was_slow = asked.elapsed() > timeouts.slow_append();
+        self.append_bytes = match &answer {
+            Ok(_) | Err(PeerError::Silent { .. }) if was_slow && !append.entries.is_empty() => {
+                (bytes / 2).max(APPEND_BYTES_MIN).min(self.append_bytes)
+            }
+            Ok(_) if bytes > self.append_bytes / 2 => (2 * self.append_bytes).min(APPEND_BYTES_MAX),
+            _ => self.append_bytes,
+        };
+        let reply = answer?.map_err(|stop| self.stopped(stop))?;
+        (self.network.answers.lock()).insert(self.target, Instant::now());
+        let result = reply.result(append.prev_log_id, last);
+        result.ok_or_else(|| self.refused(&Status::internal("its answer does not fit the append")))
     }
 
     /// Asks the member for its identity, and whether it hears a leader.
@@ -367,7 +382,7 @@ impl Peer {
         Ok(answer)
     }
 
-    /// Tells a member to forget this leader's lease.
+    /// Tells a member that this leader's lease must not block its successor.
     pub(crate) async fn step_down(&self, hand_over: &HandOver) -> Result<(), PeerError> {
         let payload = encode(hand_over).map_err(|source| self.failed(source))?;
         let request = self.request(payload);
@@ -404,7 +419,7 @@ impl Peer {
                 target: self.target,
                 timeout: *waited,
             }),
-            PeerError::Dial(_) | PeerError::Snapshot { .. } => {
+            PeerError::Dial(_) | PeerError::Stopped { .. } | PeerError::Snapshot { .. } => {
                 RPCError::Unreachable(Unreachable::new(error))
             }
             PeerError::Refused { code, .. } if *code != Code::DataLoss => {
@@ -415,50 +430,25 @@ impl Peer {
             }
         }
     }
-
-    /// Converts the answer of a member's Raft for openraft.
-    #[allow(clippy::result_large_err, reason = "openraft's trait wants this error")]
-    fn answered<T>(&self, answer: Result<T, Fatal<u64>>) -> Result<T, RpcError> {
-        answer.map_err(|fatal| {
-            RPCError::RemoteError(RemoteError::new(self.target, RaftError::Fatal(fatal)))
-        })
-    }
 }
 
-impl RaftNetwork<Types> for Peer {
+impl RaftNetworkV2<Types> for Peer {
+    type SnapshotData = SnapshotState;
+
     async fn append_entries(
         &mut self,
         rpc: AppendEntriesRequest<Types>,
-        option: RPCOption,
-    ) -> Result<AppendEntriesResponse<u64>, RpcError> {
-        let action = RPCTypes::AppendEntries;
-        let encoded = encode_append(&rpc, self.append_bytes)
-            .map_err(|source| self.rpc_error(action, &self.failed(source)))?;
-        let payload = encoded.map_err(PayloadTooLarge::new_entries_hint)?;
-        let (bytes, asked) = (payload.len(), Instant::now());
-        let request = self.request(payload);
-        let answer = self.append(request).await;
-        let was_slow = asked.elapsed() > self.network.timeouts.slow_append();
-        self.append_bytes = match &answer {
-            Ok(_) | Err(PeerError::Silent { .. }) if was_slow && !rpc.entries.is_empty() => {
-                (bytes / 2).max(APPEND_BYTES_MIN).min(self.append_bytes)
-            }
-            Ok(_) if bytes > self.append_bytes / 2 => (2 * self.append_bytes).min(APPEND_BYTES_MAX),
-            _ => self.append_bytes,
-        };
-        if answer.is_err() && !self.has_answered {
-            // openraft asks every member over a new connection for each read, and logs an error for each that fails
-            // before a majority has answered: one member that is down would be a log line for each read.
-            tokio::time::sleep_until(asked + option.soft_ttl()).await;
-        }
-        self.answered(answer.map_err(|error| self.rpc_error(action, &error))?)
+        _option: RPCOption,
+    ) -> Result<AppendResult<Types>, RpcError> {
+        let answer = self.append(&rpc).await;
+        answer.map_err(|error| self.rpc_error(RPCTypes::AppendEntries, &error))
     }
 
     async fn vote(
         &mut self,
-        rpc: VoteRequest<u64>,
+        rpc: VoteRequest<Types>,
         _option: RPCOption,
-    ) -> Result<VoteResponse<u64>, RpcError> {
+    ) -> Result<VoteResponse<Types>, RpcError> {
         let action = RPCTypes::Vote;
         let rpc = encoding::VoteRequest::from(rpc);
         let payload =
@@ -468,35 +458,32 @@ impl RaftNetwork<Types> for Peer {
         let answer = self
             .call(self.network.timeouts.member_silence(), send)
             .await;
-        let answer: Result<VoteReply, Stop> =
-            answer.map_err(|error| self.rpc_error(action, &error))?;
-        self.answered(answer.map(VoteReply::into).map_err(Stop::into))
+        let answer = answer.and_then(|it: Result<_, Stop>| it.map_err(|stop| self.stopped(stop)));
+        answer
+            .map(VoteReply::into)
+            .map_err(|error| self.rpc_error(action, &error))
     }
 
     async fn full_snapshot(
         &mut self,
         vote: Vote,
-        _snapshot: Snapshot<Types>,
+        _snapshot: Snapshot,
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _option: RPCOption,
-    ) -> Result<SnapshotResponse<u64>, StreamingError<Types, Fatal<u64>>> {
+    ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
         let sent = tokio::select! {
             closed = cancel => return Err(StreamingError::Closed(closed)),
             sent = self.send_snapshot(vote) => sent,
         };
         match sent {
-            Ok(Ok(vote)) => Ok(SnapshotResponse::new(vote.into())),
-            Ok(Err(stop)) => Err(StreamingError::RemoteError(RemoteError::new(
-                self.target,
-                stop.into(),
-            ))),
+            Ok(vote) => Ok(SnapshotResponse::new(vote.into())),
             // Back off after damage too: a snapshot is large, and may be damaged at its source.
             Err(error) => Err(StreamingError::Unreachable(Unreachable::new(&error))),
         }
     }
 
-    fn backoff(&self) -> Backoff {
-        Backoff::new(std::iter::repeat(BACKOFF))
+    fn backoff(&self) -> Option<Backoff> {
+        Some(Backoff::new(std::iter::repeat(BACKOFF)))
     }
 }
 

@@ -9,14 +9,19 @@ use std::time::Duration;
 
 use aureole_leadership::Trouble;
 use aureole_ledger::{Command, CommandError, Outcome};
-use openraft::error::{ClientWriteError, Fatal};
+use futures::FutureExt as _;
+use futures::future::{self, BoxFuture};
+use openraft::errors::{ChangeMembershipError, ClientWriteError, Fatal, ForwardReason};
+use openraft::impls::ProgressResponder;
 use openraft::raft::ClientWriteResult;
+use openraft::rt::WatchReceiver as _;
 use thiserror::Error;
 use tokio::sync::{Mutex, Notify, mpsc, oneshot};
+use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::group::{Group, confirm};
 use crate::limits::{
-    BATCH_MAX, BESIDE_MIN, PROPOSALS_QUEUED_MAX, PROPOSE_PATIENCE, REGROUP_YIELDS,
+    BATCH_MAX, BESIDE_MIN, PROPOSALS_QUEUED_MAX, PROPOSE_PATIENCE, READ_PAUSE, REGROUP_YIELDS,
 };
 use crate::raft::{Batch, Raft, Types};
 
@@ -165,7 +170,7 @@ async fn write_batches(
         let writing = Arc::clone(&group.writing).read_owned().await;
         let work = group.fitness.begin_work(Trouble::Commits, 0);
         // Awaited here, so that entries reach the log in the order of their proposals.
-        let begun = begin(&group.raft, Batch::of(commands, &encoded)).await;
+        let begun = begin(&group, Batch::of(commands, &encoded)).await;
         let raft = group.raft.clone();
         tokio::spawn(async move {
             let written = match begun {
@@ -200,49 +205,100 @@ fn answer(answers: Vec<oneshot::Sender<Answer>>, written: Result<Vec<Outcome>, P
 }
 
 /// Writes one entry without commands, and waits until it is applied.
-pub(crate) async fn write_nothing(raft: &Raft) -> Result<(), ProposeError> {
-    let pending = begin(raft, Batch::default()).await?;
-    decided(raft, pending).await.map(|_| ())
+pub(crate) async fn write_nothing(group: &Group) -> Result<(), ProposeError> {
+    let pending = begin(group, Batch::default()).await?;
+    decided(&group.raft, pending).await.map(|_| ())
 }
 
 /// Writes one entry with this command, and waits until it is applied. The caller has checked the cluster's level.
-pub(crate) async fn write_one(raft: &Raft, command: Command) -> Result<(), ProposeError> {
+pub(crate) async fn write_one(group: &Group, command: Command) -> Result<(), ProposeError> {
     let encoded = command.encode()?;
-    let pending = begin(raft, Batch::of(vec![command], &[encoded])).await?;
-    decided(raft, pending).await.map(|_| ())
+    let pending = begin(group, Batch::of(vec![command], &[encoded])).await?;
+    decided(&group.raft, pending).await.map(|_| ())
 }
 
-type PendingWrite = oneshot::Receiver<ClientWriteResult<Types>>;
+/// An entry that Raft has taken or refused.
+struct PendingWrite {
+    began: Instant,
+    result: BoxFuture<'static, Result<ClientWriteResult<Types>, oneshot::error::RecvError>>,
+}
 
-/// Hands an entry to Raft.
-async fn begin(raft: &Raft, batch: Batch) -> Result<PendingWrite, ProposeError> {
-    let begun = raft.client_write_ff(batch).await;
-    begun.map_err(|fatal| stopped(&fatal))
+/// Whether a leader has refused a write only because it lacks a recent answer from a majority. Slow disks delay those.
+pub(crate) fn is_early(error: &ClientWriteError<Types>) -> bool {
+    match error {
+        ClientWriteError::ForwardToLeader(forward) => forward.reason == ForwardReason::LeaseExpired,
+        ClientWriteError::ChangeMembershipError(refused) => {
+            matches!(refused, ChangeMembershipError::UncommittedLeaderLog(_))
+        }
+        _ => false,
+    }
+}
+
+/// Asks the members for that answer now, and gives them a moment.
+pub(crate) async fn ask_for_lease(group: &Group) {
+    // If Raft has stopped, the next try says so.
+    let _ = group.raft.trigger().heartbeat().await;
+    sleep(READ_PAUSE).await;
+}
+
+/// Hands an entry to Raft, again and again while that is [too early](is_early).
+async fn begin(group: &Group, batch: Batch) -> Result<PendingWrite, ProposeError> {
+    let (raft, began) = (&group.raft, Instant::now());
+    let deadline = began + PROPOSE_PATIENCE;
+    loop {
+        let (responder, mut pending) = ProgressResponder::complete_only();
+        let handed = async {
+            raft.client_write_ff(batch.clone(), Some(responder)).await?;
+            // Raft reads its messages in order, so after this one it has taken or refused the entry.
+            raft.with_raft_state(|_| ()).await
+        };
+        let handed = timeout_at(deadline, handed).await;
+        handed
+            .map_err(|_| undecided(began))?
+            .map_err(|fatal| stopped(&fatal))?;
+        let result = match (&mut pending).now_or_never() {
+            Some(Ok(Err(error)))
+                if is_early(&error) && group.leads() && Instant::now() + READ_PAUSE < deadline =>
+            {
+                ask_for_lease(group).await;
+                continue;
+            }
+            Some(result) => future::ready(result).boxed(),
+            None => pending.boxed(),
+        };
+        return Ok(PendingWrite { began, result });
+    }
+}
+
+fn undecided(began: Instant) -> ProposeError {
+    ProposeError::Undecided {
+        waited: began.elapsed(),
+    }
 }
 
 /// Waits until an entry is applied.
 async fn decided(raft: &Raft, pending: PendingWrite) -> Result<Vec<Outcome>, ProposeError> {
-    let undecided = |_| ProposeError::Undecided {
-        waited: PROPOSE_PATIENCE,
-    };
-    let decided = tokio::time::timeout(PROPOSE_PATIENCE, pending).await;
-    match decided.map_err(undecided)? {
+    let PendingWrite { began, result } = pending;
+    let decided = timeout_at(began + PROPOSE_PATIENCE, result).await;
+    match decided.map_err(|_| undecided(began))? {
         Ok(Ok(response)) => Ok(response.data.0),
         Ok(Err(ClientWriteError::ForwardToLeader(forward))) => Err(ProposeError::NotLeader {
             leader: forward.leader_id,
         }),
+        // This member has dropped the entry, but another may still commit its copy.
+        Ok(Err(ClientWriteError::LogEntryDiscarded(_))) => Err(undecided(began)),
         Ok(Err(other)) => Err(ProposeError::Stopped {
             reason: other.to_string(),
         }),
         // Raft dropped the sender, so it has stopped. Its metrics have the reason.
-        Err(_) => Err(match &raft.metrics().borrow().running_state {
+        Err(_) => Err(match &raft.metrics().borrow_watched().running_state {
             Err(fatal) => stopped(fatal),
             Ok(()) => stopped(&Fatal::Stopped),
         }),
     }
 }
 
-fn stopped(fatal: &Fatal<u64>) -> ProposeError {
+fn stopped(fatal: &Fatal<Types>) -> ProposeError {
     ProposeError::Stopped {
         reason: fatal.to_string(),
     }

@@ -2,15 +2,17 @@
 //! node is an address with an incarnation.
 
 use aureole_ledger::Outcome;
+use openraft::alias;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use crate::batch::Batch;
 
+use crate::machine::Machine;
 use crate::rng::Tokio;
 use crate::snapshot::SnapshotState;
 
 /// One outcome for each command, in the same order.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Outcomes(pub(crate) Vec<Outcome>);
 
 /// A member's address and incarnation, as stored in the log's membership entries.
@@ -30,31 +32,29 @@ openraft::declare_raft_types!(
         R = Outcomes,
         NodeId = u64,
         Node = Member,
-        Entry = openraft::Entry<Types>,
-        SnapshotData = SnapshotState,
         AsyncRuntime = Tokio,
 );
 
 /// A member of this group.
-pub(crate) type Raft = openraft::Raft<Types>;
+pub(crate) type Raft = openraft::Raft<Types, Machine>;
 
 /// A log entry.
-pub(crate) type Entry = openraft::Entry<Types>;
+pub(crate) type Entry = alias::EntryOf<Types>;
 
 /// A position in the log.
-pub(crate) type LogId = openraft::LogId<u64>;
+pub(crate) type LogId = alias::LogIdOf<Types>;
 
-/// A disk error, which stops openraft.
-pub(crate) type StorageError = openraft::StorageError<u64>;
+/// A snapshot with its metadata.
+pub(crate) type Snapshot = alias::SnapshotOf<Types, SnapshotState>;
 
 /// A snapshot's metadata.
-pub(crate) type SnapshotMeta = openraft::SnapshotMeta<u64, Member>;
+pub(crate) type SnapshotMeta = alias::SnapshotMetaOf<Types>;
 
 /// The members as of a log entry.
-pub(crate) type StoredMembership = openraft::StoredMembership<u64, Member>;
+pub(crate) type StoredMembership = alias::StoredMembershipOf<Types>;
 
 /// A vote for a leader.
-pub(crate) type Vote = openraft::Vote<u64>;
+pub(crate) type Vote = alias::VoteOf<Types>;
 
 /// What this member knows of the group.
-pub(crate) type Metrics = openraft::RaftMetrics<u64, Member>;
+pub(crate) type Metrics = openraft::RaftMetrics<Types>;

@@ -103,7 +103,7 @@ impl SingleMember {
 }
 
 fn entry(index: u64) -> Entry {
-    openraft::testing::blank_ent(90, 9, index)
+    openraft::testing::blank_ent::<crate::raft::Types>(90, 9, index)
 }
 
 #[tokio::test]
@@ -192,7 +192,7 @@ async fn a_leader_of_release_646502ce_is_told_to_send_single_appends() {
 #[tokio::test]
 async fn a_command_of_a_newer_build_stops_the_member_with_the_reason() {
     let alone = SingleMember::at("").await;
-    let newer = newer_for_tests(openraft::testing::log_id(90, 9, 1));
+    let newer = newer_for_tests(openraft::testing::log_id::<crate::raft::Types>(90, 9, 1));
     let payload = append_for_tests(Vote::new_committed(90, 9), &[newer]);
     let (code, message) = alone.append(payload).await;
     assert_eq!(code, Code::FailedPrecondition);
@@ -275,7 +275,7 @@ async fn a_snapshot_is_on_disk_before_raft_decides_about_it_and_gone_if_it_is_no
     let header = SnapshotHeader {
         vote: Vote::new_committed(0, 9).into(),
         meta: SnapshotMeta {
-            last_log_id: Some(openraft::testing::log_id(0, 9, 90)),
+            last_log_id: Some(openraft::testing::log_id::<crate::raft::Types>(0, 9, 90)),
             ..SnapshotMeta::default()
         }
         .into(),

@@ -9,7 +9,7 @@ use aureole_channels::Dial;
 use aureole_leadership::MemberHealth;
 use aureole_store::{TileLog, TileLogError, is_disk_full};
 use futures::future::BoxFuture;
-use openraft::SnapshotPolicy;
+use openraft::{SnapshotPolicy, StepDownPolicy};
 use thiserror::Error;
 use tokio::sync::{Mutex, RwLock, watch};
 
@@ -28,7 +28,7 @@ use crate::machine::Machine;
 use crate::members::{AuditRecorder, keep_certificates, keep_level};
 use crate::network::Network;
 use crate::proposer::{ProposeError, Proposer, write_nothing};
-use crate::raft::{Member, Raft};
+use crate::raft::{Raft, Types};
 use crate::rng::seeded;
 use crate::runtime::{RaftRuntime, apart};
 use crate::snapshot::{SnapshotError, SnapshotFile};
@@ -225,7 +225,7 @@ async fn open(
 async fn settle(group: &Arc<Group>, config: &Config) -> Result<(), StartError> {
     if config.founding == Founding::Alone {
         // Ask Raft itself, because its metrics may lag a moment behind at a start.
-        let stands = |state: &openraft::RaftState<u64, Member, tokio::time::Instant>| {
+        let stands = |state: &openraft::RaftState<Types>| {
             state.membership_state.effective().voter_ids().collect()
         };
         let voters: BTreeSet<u64> = group
@@ -245,7 +245,7 @@ async fn settle(group: &Arc<Group>, config: &Config) -> Result<(), StartError> {
             .await
             .map_err(|error| failed(&error))?;
         // Write an empty entry, to wait until all earlier entries are applied.
-        write_nothing(&group.raft).await?;
+        write_nothing(group).await?;
         return Ok(());
     }
     let (group, founding) = (Arc::clone(group), config.founding.clone());
@@ -305,9 +305,10 @@ fn raft_config(config: &Config) -> Result<openraft::Config, StartError> {
         max_payload_entries: APPEND_ENTRIES_MAX,
         snapshot_policy: SnapshotPolicy::LogsSinceLast(config.snapshot_every),
         max_in_snapshot_log_to_keep: LOG_KEPT.min(config.snapshot_every),
-        // A member that lags by more than the snapshot interval gets the snapshot, which is
-        // smaller.
-        replication_lag_threshold: config.snapshot_every.saturating_add(LOG_KEPT),
+        // A former leader asks the others before it stands, as every member does.
+        enable_leader_restore: Some(false),
+        // openraft would hand over with a message that 0.2.0 lacks: see `Group::step_down_if_removed`.
+        removed_leader_step_down: StepDownPolicy::Never,
         ..openraft::Config::default()
     }
     .validate()

@@ -17,8 +17,7 @@ impl Timeouts {
     };
 
     /// The shortest wait before an election, after the leader's lease has ended. Another member
-    /// stands for election 4.5 to 7.5 heartbeats after the loss of the leader, because openraft
-    /// checks the clock every one and a half heartbeats.
+    /// stands for election 4.5 to 6 heartbeats after the loss of the leader.
     pub(crate) fn election_min(self) -> Duration {
         self.heartbeat * 3 / 2
     }

@@ -3,27 +3,29 @@
 //! The receiver only logs it. So a storage error is sent as one text, and is read only up to its text. It ends its
 //! message, so the bytes after that text need no decoding.
 
-use openraft::error::Fatal;
-use openraft::{AnyError, StorageIOError};
+use openraft::errors::Fatal;
 use serde::{Deserialize, Serialize};
+use thiserror::Error;
+
+use crate::raft::Types;
 
 /// Says, in the bytes that 0.2.0 reads: an error of input or output, in the store, at a write, without a type's name.
 const STORAGE_HEAD: [u8; 4] = [1, 0, 1, 0];
 
 /// Why a member's Raft has stopped.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Error, Serialize, Deserialize)]
 pub(crate) enum Stop {
     /// An error of the log or of the snapshot.
-    Storage {
-        head: [u8; 4],
-        message: String,
-    },
+    #[error("{message}")]
+    Storage { head: [u8; 4], message: String },
+    #[error("it has panicked")]
     Panicked,
+    #[error("it was shut down")]
     ShutDown,
 }
 
-impl From<Fatal<u64>> for Stop {
-    fn from(fatal: Fatal<u64>) -> Self {
+impl From<Fatal<Types>> for Stop {
+    fn from(fatal: Fatal<Types>) -> Self {
         match fatal {
             Fatal::StorageError(error) => Self::Storage {
                 head: STORAGE_HEAD,
@@ -31,18 +33,6 @@ impl From<Fatal<u64>> for Stop {
             },
             Fatal::Panicked => Self::Panicked,
             Fatal::Stopped => Self::ShutDown,
-        }
-    }
-}
-
-impl From<Stop> for Fatal<u64> {
-    fn from(stop: Stop) -> Self {
-        match stop {
-            Stop::Storage { message, .. } => {
-                Self::StorageError(StorageIOError::write(AnyError::error(message)).into())
-            }
-            Stop::Panicked => Self::Panicked,
-            Stop::ShutDown => Self::Stopped,
         }
     }
 }

@@ -1,14 +1,15 @@
 //! Pins the bytes of Raft's messages and stored records.
 //!
 //! The literals follow postcard's format: a number is a varint, an option or a variant begins with its number, and a
-//! list, a map or a text begins with its length. Releases up to 0.1.4 encode openraft's own types, so the tests compare
-//! with those too.
+//! list, a map or a text begins with its length.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-use openraft::error::Fatal;
-use openraft::raft::{AppendEntriesRequest, SnapshotResponse};
-use openraft::{AnyError, EntryPayload, StorageIOError};
+use openraft::errors::ErrorSource as _;
+use openraft::errors::Fatal;
+use openraft::impls::BoxedErrorSource;
+use openraft::raft::AppendEntriesRequest;
+use openraft::{EntryPayload, StorageError};
 use postcard::{from_bytes, to_vec};
 use serde::de::DeserializeOwned;
 
@@ -38,7 +39,7 @@ const BLANK_ENTRY: &[u8] = &[
 ];
 
 fn position() -> raft::LogId {
-    openraft::testing::log_id(3, 2, 300)
+    openraft::testing::log_id::<Types>(3, 2, 300)
 }
 
 fn vote() -> raft::Vote {
@@ -51,41 +52,39 @@ fn membership() -> openraft::Membership<u64, Member> {
         incarnation,
     };
     let members = BTreeMap::from([(1, member("a", 7)), (2, member("b", 8))]);
-    openraft::Membership::new(vec![[1].into(), [1, 2].into()], members)
+    openraft::Membership::new(vec![[1].into(), [1, 2].into()], members).unwrap()
 }
 
 fn meta() -> raft::SnapshotMeta {
-    let changed_at = Some(openraft::testing::log_id(1, 2, 9));
+    let changed_at = Some(openraft::testing::log_id::<Types>(1, 2, 9));
     raft::SnapshotMeta {
         last_log_id: Some(position()),
         last_membership: raft::StoredMembership::new(changed_at, membership()),
-        snapshot_id: "s".to_owned(),
     }
 }
 
 fn meta_bytes() -> Vec<u8> {
-    [&[1], POSITION, &[1, 1, 2, 9], MEMBERSHIP, &[1, b's']].concat()
+    [&[1], POSITION, &[1, 1, 2, 9], MEMBERSHIP, &[0]].concat()
 }
 
-fn entry(payload: EntryPayload<raft::Types>) -> Entry {
+fn entry(payload: openraft::alias::EntryPayloadOf<Types>) -> Entry {
     Entry {
         log_id: position(),
         payload,
     }
 }
 
-/// Checks that openraft's value and ours have these bytes, and that ours reads them as openraft's value.
+/// Checks that openraft's value is written as these bytes, and read from them.
 #[track_caller]
 fn has_bytes<Ours, Theirs>(theirs: Theirs, parts: &[&[u8]])
 where
     Ours: From<Theirs> + Serialize + DeserializeOwned,
-    Theirs: From<Ours> + Serialize,
+    Theirs: From<Ours> + PartialEq + std::fmt::Debug,
 {
     let bytes = parts.concat();
-    assert_eq!(to_vec(&theirs).unwrap(), bytes);
-    assert_eq!(to_vec(&Ours::from(theirs)).unwrap(), bytes);
     let read = Theirs::from(from_bytes::<Ours>(&bytes).unwrap());
-    assert_eq!(to_vec(&read).unwrap(), bytes);
+    assert_eq!(read, theirs);
+    assert_eq!(to_vec(&Ours::from(theirs)).unwrap(), bytes);
 }
 
 #[test]
@@ -95,6 +94,12 @@ fn positions_votes_and_the_meta_of_snapshots_keep_their_bytes() {
     has_bytes::<Vote, _>(raft::Vote::new(4, 5), &[&[4, 5, 0]]);
     has_bytes::<SnapshotMeta, _>(meta(), &[&meta_bytes()]);
     has_bytes::<SnapshotMeta, _>(raft::SnapshotMeta::default(), &[&[0; 5]]);
+    // Releases up to 0.2.0 give a snapshot a name.
+    let named = [&meta_bytes()[..meta_bytes().len() - 1], &[1, b's']].concat();
+    assert_eq!(
+        raft::SnapshotMeta::from(from_bytes::<SnapshotMeta>(&named).unwrap()),
+        meta()
+    );
 }
 
 #[test]
@@ -109,24 +114,29 @@ fn the_messages_of_an_election_keep_their_bytes() {
 
 #[test]
 fn an_append_and_its_answers_keep_their_bytes() {
-    use AppendEntriesResponse::{Conflict, HigherVote, PartialSuccess, Success};
     let append = AppendEntriesRequest {
         vote: vote(),
-        prev_log_id: Some(openraft::testing::log_id(1, 2, 9)),
+        prev_log_id: Some(openraft::testing::log_id::<Types>(1, 2, 9)),
         leader_commit: None,
         entries: vec![entry(EntryPayload::Blank)],
     };
     // One entry, with its index and its length.
     let entries = [&[1, 0xac, 0x02, 13], BLANK_ENTRY].concat();
     let bytes = [VERSION, VOTE, &[1, 1, 2, 9], &[0], &entries].concat();
-    assert_eq!(encode_append(&append, usize::MAX).unwrap().unwrap(), bytes);
+    assert_eq!(encode_append(&append, usize::MAX).unwrap().0, bytes);
     let read = decode_append(&bytes).unwrap();
-    assert_eq!(encode_append(&read, usize::MAX).unwrap().unwrap(), bytes);
+    assert_eq!(encode_append(&read, usize::MAX).unwrap().0, bytes);
 
-    has_bytes::<AppendReply, _>(Success::<u64>, &[&[0]]);
-    has_bytes::<AppendReply, _>(PartialSuccess(Some(position())), &[&[1, 1], POSITION]);
-    has_bytes::<AppendReply, _>(Conflict::<u64>, &[&[2]]);
-    has_bytes::<AppendReply, _>(HigherVote(vote()), &[&[3], VOTE]);
+    let (log_id, hint) = (position(), None);
+    for (result, bytes) in [
+        (Ok(Some(position())), vec![0]),
+        (Err(AppendError::Conflict { log_id, hint }), vec![2]),
+        (Err(AppendError::HigherVote(vote())), [&[3], VOTE].concat()),
+    ] {
+        assert_eq!(to_vec(&AppendReply::from(result.clone())).unwrap(), bytes);
+        let read: AppendReply = from_bytes(&bytes).unwrap();
+        assert_eq!(read.result(Some(log_id), Some(log_id)), Some(result));
+    }
 }
 
 #[test]
@@ -140,8 +150,6 @@ fn the_messages_of_snapshots_hand_overs_and_reads_keep_their_bytes() {
         encode(&header).unwrap(),
         [VERSION, VOTE, &meta_bytes(), &[6]].concat()
     );
-    // The answer to a snapshot is only a vote.
-    assert_eq!(to_vec(&SnapshotResponse::new(vote())).unwrap(), VOTE);
     let hand_over = HandOver {
         vote: vote().into(),
         successor: 6,
@@ -156,22 +164,20 @@ fn the_messages_of_snapshots_hand_overs_and_reads_keep_their_bytes() {
 
 #[test]
 fn the_reason_why_a_member_has_stopped_keeps_its_bytes() {
-    has_bytes::<Stop, _>(Fatal::<u64>::Panicked, &[&[1]]);
-    has_bytes::<Stop, _>(Fatal::<u64>::Stopped, &[&[2]]);
-    let error = Fatal::StorageError(StorageIOError::<u64>::read_logs(AnyError::error("x")).into());
+    assert_eq!(to_vec(&Stop::from(Fatal::Panicked)).unwrap(), [1]);
+    assert_eq!(to_vec(&Stop::from(Fatal::Stopped)).unwrap(), [2]);
+    let error = Fatal::StorageError(StorageError::read_logs(BoxedErrorSource::from_string("x")));
     let sent = encode(&Stop::from(error)).unwrap();
     // A storage error, of input or output, in the store, at a write, without a type's name; then 17 bytes of text.
     let head: &[u8] = &[0, 1, 0, 1, 0, 17];
     assert_eq!(sent, [VERSION, head, b"when Read Logs: x"].concat());
     // 0.2.0 sends four more bytes.
     let stop: Stop = decode(&[&sent[..], &[0; 4]].concat()).unwrap();
-    let read = Fatal::<u64>::from(stop);
-    assert!(read.to_string().ends_with("when Read Logs: x"), "{read}");
+    assert_eq!(stop.to_string(), "when Read Logs: x");
 }
 
 #[test]
 fn the_entries_of_the_log_keep_their_bytes() {
-    assert_eq!(to_vec(&membership()).unwrap(), MEMBERSHIP);
     let commands = [
         &[0x12, 0x96, 0x7c, 0x08, 0xf5, 0x6e, 0x7c, 0xb0],
         POSITION,
@@ -201,7 +207,7 @@ fn the_header_of_a_snapshots_file_keeps_its_bytes() {
     file.save(meta(), &aureole_ledger::State::default())
         .unwrap();
     let written = std::fs::read(dir.path().join(snapshot::FILE)).unwrap();
-    let header = [b"AURSNAP2".as_slice(), &[0, 0, 0, 26], &meta_bytes()].concat();
+    let header = [b"AURSNAP2".as_slice(), &[0, 0, 0, 25], &meta_bytes()].concat();
     assert_eq!(written.get(..header.len()), Some(header.as_slice()));
     assert_eq!(file.read_meta().unwrap(), Some(meta()));
 }

@@ -1,19 +1,17 @@
 //! Decides when this member starts an election: if it has lost the leader, and most of the others
 //! have lost it too (Ongaro, *Consensus: bridging theory and practice*, section 9.6).
 //!
-//! openraft does not ask the others first. It increases its term, and a leader that sees a higher
-//! term steps down, even if only this member was disconnected. It also lets a leader vote for
-//! others, while followers refuse to vote as long as they hear their leader.
+//! Otherwise this member would increase its term, and the leader would step down at that, even if only this member was
+//! disconnected. openraft can ask the others too, but knows none of the rules below.
 //!
-//! openraft also repeats an election after a fixed time. If disks or links are slower than that, each election would
+//! openraft repeats an election after a fixed time. If disks or links are slower than that, each election would
 //! cancel the one before. So a member waits after a slow write, and twice as long after each election without a winner.
 //!
 //! A member that most others did not answer in time was cut off, and the leader may be well. So when they answer again,
 //! it gives the leader time to reconnect. Otherwise each stall of the whole network would bring a new leader.
 //!
-//! During a transfer of leadership, the others give up their leader before the successor has begun its election. On
-//! slow disks their usual wait would end just before its first append, and they would cancel its election with their
-//! own. So they wait longer for a successor.
+//! During a transfer of leadership on slow disks, the others' usual wait would end just before the successor's first
+//! append, and they would cancel its election with their own. So they wait longer for a successor.
 //!
 //! The same requests detect two kinds of members that must stop: one that was removed from the
 //! group, and one that was started from a copy of another member's folder. Two processes with the
@@ -26,14 +24,14 @@ use aureole_api::internal::v1;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use openraft::ServerState;
-use openraft::raft::VoteResponse;
+use openraft::rt::WatchReceiver as _;
 use tokio::time::{Instant, sleep};
 
 use super::Group;
 use crate::limits::RECORD_PATIENCE;
 use crate::network::PeerError;
 use crate::network::message::HandOver;
-use crate::raft::{Member, StoredMembership, Vote};
+use crate::raft::{StoredMembership, Vote};
 
 /// Why a member must stop.
 type Reason = String;
@@ -53,6 +51,8 @@ struct Elections {
 pub(crate) struct AwaitedSuccessor {
     /// The vote that it asks for.
     vote: Vote,
+    /// The vote of the leader that has named it.
+    predecessor: Vote,
     since: Instant,
 }
 
@@ -78,15 +78,17 @@ pub(crate) async fn stand_when_leaderless(group: Arc<Group>) {
     let metrics = group.raft.metrics();
     let mut elections = Elections {
         count: 0,
-        term: metrics.borrow().current_term,
+        term: metrics.borrow_watched().current_term,
         open_until: Instant::now(),
         cut_off_at: None,
     };
-    while metrics.borrow().running_state.is_ok() && group.halt.reason().is_none() {
-        if metrics.borrow().state == ServerState::Leader {
+    while metrics.borrow_watched().running_state.is_ok() && group.halt.reason().is_none() {
+        if metrics.borrow_watched().state == ServerState::Leader {
             led = Some(Instant::now());
         }
         group.note_silence(led);
+        group.forget_late_successor();
+        group.step_down_if_removed().await;
         let stands = match elections.must_wait(&group) {
             true => Ok(false),
             false => group
@@ -114,7 +116,10 @@ pub(crate) async fn stand_when_leaderless(group: Arc<Group>) {
 impl Elections {
     /// Returns whether this member has a leader, or should wait for the result of an election.
     fn must_wait(&mut self, group: &Group) -> bool {
-        let (now, term) = (Instant::now(), group.raft.metrics().borrow().current_term);
+        let (now, term) = (
+            Instant::now(),
+            group.raft.metrics().borrow_watched().current_term,
+        );
         let is_new = std::mem::replace(&mut self.term, term) != term;
         if group.hears_leader() {
             (self.count, self.open_until, self.cut_off_at) = (0, now, None);
@@ -154,8 +159,23 @@ impl Group {
     pub(crate) fn await_successor(&self, hand_over: &HandOver) {
         self.awaited.send_replace(Some(AwaitedSuccessor {
             vote: hand_over.successors_vote(),
+            predecessor: hand_over.vote.into(),
             since: Instant::now(),
         }));
+    }
+
+    /// Returns the vote of the leader that has named this candidate its successor. openraft then lets that leader's
+    /// lease block no vote. Its own messages for this are unknown to members of 0.2.0.
+    pub(crate) fn predecessor_of(&self, candidate: Vote) -> Option<Vote> {
+        let awaited = (*self.awaited.borrow())?;
+        (awaited.vote == candidate).then_some(awaited.predecessor)
+    }
+
+    /// A leader whose successor never stood for election goes on.
+    fn forget_late_successor(&self) {
+        let patience = self.timeouts.succession(self.last_sync());
+        let is_late = |awaited: &mut AwaitedSuccessor| awaited.since.elapsed() >= patience;
+        (self.awaited).send_if_modified(|awaited| awaited.take_if(is_late).is_some());
     }
 
     fn awaits_successor(&self) -> bool {
@@ -163,8 +183,7 @@ impl Group {
             return false;
         };
         // Its victory and any later election both bring a higher vote.
-        self.raft.metrics().borrow().vote <= awaited.vote
-            && awaited.since.elapsed() < self.timeouts.succession(self.last_sync())
+        self.raft.metrics().borrow_watched().vote <= awaited.vote
     }
 
     /// Returns how long the newest write to the log took, or has taken so far.
@@ -198,20 +217,6 @@ impl Group {
         self.leads() || heard.is_some_and(|heard| heard.elapsed() < self.timeouts.leaders_lease())
     }
 
-    /// Refuses a vote if this member leads, and a majority has answered it within the lease.
-    pub(crate) async fn refuses_votes(&self) -> Option<VoteResponse<u64>> {
-        let acknowledged = self.raft.metrics().borrow().millis_since_quorum_ack?;
-        if u128::from(acknowledged) >= self.timeouts.leaders_lease().as_millis() {
-            return None;
-        }
-        // Ask Raft itself, because its metrics lag a moment behind when a leader hands over.
-        let look = |state: &openraft::RaftState<u64, Member, Instant>| {
-            (state.server_state == ServerState::Leader).then_some(*state.vote_ref())
-        };
-        let vote = self.raft.with_raft_state(look).await.ok()??;
-        Some(VoteResponse::new(vote, self.network.newest(), false))
-    }
-
     /// Returns whether the caller was removed by a membership change that it does not know yet.
     pub(crate) fn has_removed(&self, caller: &v1::KnownMember) -> bool {
         self.facts.members(|members| {
@@ -228,7 +233,12 @@ impl Group {
     /// Asks every member whether this one may stand for election, and also its own address. An
     /// error is the reason why this member must stop.
     async fn pre_vote(&self, was_member: bool) -> Result<PreVote, Reason> {
-        let members = self.raft.metrics().borrow().membership_config.clone();
+        let members = self
+            .raft
+            .metrics()
+            .borrow_watched()
+            .membership_config
+            .clone();
         if !self.is_in(&members) {
             let removed = was_member && self.facts.members(|members| !self.is_in(members));
             return if removed {

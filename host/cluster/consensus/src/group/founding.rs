@@ -7,6 +7,7 @@
 
 use std::collections::BTreeMap;
 
+use openraft::rt::WatchReceiver as _;
 use thiserror::Error;
 
 use super::Group;
@@ -112,11 +113,11 @@ pub(crate) async fn alone(raft: &Raft, id: u64, me: Member) -> Result<(), Foundi
         raft.initialize(BTreeMap::from([(id, me)]))
             .await
             .map_err(|error| failed(error.to_string()))?;
-    } else if raft.metrics().borrow().state != openraft::ServerState::Leader {
+    } else if raft.metrics().borrow_watched().state != openraft::ServerState::Leader {
         // There is no leader after a start, and the only voter need not wait for an election
         // timeout.
         raft.trigger()
-            .elect()
+            .elect(false)
             .await
             .map_err(|error| failed(error.to_string()))?;
     }

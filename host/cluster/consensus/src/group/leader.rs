@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use openraft::ServerState;
+use openraft::rt::WatchReceiver as _;
 use tokio::sync::watch;
 
 use super::{AwaitedSuccessor, has_lapsed, has_lost_quorum};
@@ -73,8 +74,7 @@ pub struct CoordinatorStopped;
 
 /// Starts a watch on the leader. It runs on the current runtime until Raft ends.
 ///
-/// It also sets `stalled` while Raft neither publishes metrics nor finishes a write. Raft publishes them every one and
-/// a half heartbeats, unless it waits for the disk.
+/// It also sets `stalled` while one write to the log has taken too long.
 pub(crate) fn watch_leader(
     raft: &Raft,
     mut misses: watch::Receiver<bool>,
@@ -83,30 +83,31 @@ pub(crate) fn watch_leader(
     network: Network,
 ) -> LeaderWatch {
     let (mut metrics, timeouts) = (raft.metrics(), network.timeouts);
-    let (leader, watched) =
-        watch::channel(leader_of(&metrics.borrow(), *misses.borrow(), &network));
+    let (leader, watched) = watch::channel(leader_of(
+        &metrics.borrow_watched(),
+        *misses.borrow(),
+        &network,
+    ));
     tokio::spawn(async move {
         // Counted in heartbeats, so that a pause of the whole process does not count.
         let mut silence = Duration::ZERO;
         let mut write = None;
         loop {
-            let changed = tokio::select! {
+            let runs = tokio::select! {
                 biased;
-                changed = metrics.changed() => {
-                    silence = Duration::ZERO;
-                    changed
-                }
-                changed = misses.changed() => changed,
-                changed = awaited.changed() => changed,
+                changed = metrics.changed() => changed.is_ok(),
+                changed = misses.changed() => changed.is_ok(),
+                changed = awaited.changed() => changed.is_ok(),
                 () = tokio::time::sleep(timeouts.heartbeat) => {
                     silence += timeouts.heartbeat;
-                    Ok(())
+                    true
                 }
             };
-            if changed.is_err() {
+            if !runs {
                 break;
             }
-            if std::mem::replace(&mut write, network.last_write()) != write {
+            let is_new = std::mem::replace(&mut write, network.last_write()) != write;
+            if is_new || write.is_none_or(|write| write.ended.is_some()) {
                 silence = Duration::ZERO;
             }
             let misses = *misses.borrow_and_update();

@@ -7,7 +7,10 @@
 use std::sync::Arc;
 
 use openraft::ServerState;
-use openraft::error::{CheckIsLeaderError, RaftError};
+use openraft::errors::{LinearizableReadError, RaftError};
+use openraft::raft::ReadPolicy;
+use openraft::raft::linearizable_read::LinearizerOption;
+use openraft::rt::WatchReceiver as _;
 use thiserror::Error;
 use tokio::sync::{mpsc, oneshot};
 
@@ -70,13 +73,15 @@ async fn confirm_all(group: Arc<Group>, mut waiting: mpsc::Receiver<oneshot::Sen
 pub(crate) async fn confirm(group: &Group) -> Answer {
     let attempts = async {
         loop {
-            match group.raft.ensure_linearizable().await {
+            let asking = LinearizerOption::from(ReadPolicy::ReadIndex)
+                .with_wait_timeout(group.timeouts.member_silence());
+            match group.raft.ensure_linearizable(asking).await {
                 Ok(_) => return Ok(()),
-                Err(RaftError::APIError(CheckIsLeaderError::QuorumNotEnough(few))) => {
+                Err(RaftError::APIError(LinearizableReadError::QuorumNotEnough(few))) => {
                     tracing::debug!(%few, "too few members answered in time");
                     tokio::time::sleep(READ_PAUSE).await;
                 }
-                Err(RaftError::APIError(CheckIsLeaderError::ForwardToLeader(forward))) => {
+                Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
                     return Err(ProposeError::NotLeader {
                         leader: forward.leader_id,
                     });
@@ -109,7 +114,7 @@ impl Group {
     /// leads.
     pub(crate) async fn read_index(&self) -> Result<ReadIndex, ProposeError> {
         confirm(self).await?;
-        let applied = self.raft.metrics().borrow().last_applied;
+        let applied = self.raft.metrics().borrow_watched().last_applied;
         // Reading the clock may wait for the state's lock, and Raft's thread must keep sending
         // heartbeats.
         let clock = Arc::clone(&self.clock);
@@ -139,7 +144,7 @@ impl Group {
         let asked = self.clock.stopwatch();
         let answer = self.network.peer(leader.id, &member).read_index().await;
         let ReadIndex { index, now } = answer.map_err(|error| behind(error.to_string()))?;
-        let state = self.raft.metrics().borrow().state;
+        let state = self.raft.metrics().borrow_watched().state;
         // It may have been elected meanwhile.
         if state != ServerState::Leader {
             self.clock.follow(now, asked);

@@ -3,6 +3,7 @@
 use super::Consensus;
 use crate::ProposeError;
 use crate::limits::START_PATIENCE;
+use openraft::rt::WatchReceiver as _;
 
 impl Consensus {
     /// Writes a snapshot of everything applied so far, and waits for it.
@@ -14,7 +15,7 @@ impl Consensus {
         let raft = &self.group.raft;
         let (applied, mut seen) = {
             let metrics = raft.metrics();
-            let metrics = metrics.borrow();
+            let metrics = metrics.borrow_watched();
             (metrics.last_applied, metrics.snapshot)
         };
         // A snapshot in progress may be of an earlier state, and blocks a new one. So repeat.

@@ -1,14 +1,16 @@
 //! The handle's methods that show and change the members.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::sync::Arc;
 
 use aureole_api::internal::v1::members_server::MembersServer;
-use tokio::sync::watch;
+use openraft::alias::WatchReceiverOf;
+use openraft::rt::WatchReceiver as _;
 
 use super::Consensus;
 use crate::members::{ClusterStatus, Inventory, MemberError, MembersService, Origin, Verb};
-use crate::raft::Metrics;
+use crate::raft::{Metrics, Types};
 
 /// The members of the group, as far as one member knows them.
 #[derive(Clone, Debug)]
@@ -20,15 +22,21 @@ pub struct Members {
 }
 
 /// Watches the members, and does not keep this member running. Cheap to clone.
-#[derive(Clone, Debug)]
-pub struct MembersWatch(watch::Receiver<Metrics>);
+#[derive(Clone)]
+pub struct MembersWatch(WatchReceiverOf<Types, Metrics>);
+
+impl fmt::Debug for MembersWatch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("MembersWatch").finish_non_exhaustive()
+    }
+}
 
 // === impl MembersWatch ===
 
 impl MembersWatch {
     /// Returns the current members.
     pub fn now(&self) -> Members {
-        let metrics = self.0.borrow();
+        let metrics = self.0.borrow_watched();
         let membership = metrics.membership_config.membership();
         let nodes = membership.nodes();
         Members {
@@ -42,7 +50,7 @@ impl MembersWatch {
     /// Waits until the group was founded or has added this member. Also returns when Raft has ended.
     pub async fn until_joined(mut self) {
         let is_known = |metrics: &Metrics| metrics.membership_config.nodes().next().is_some();
-        drop(self.0.wait_for(is_known).await);
+        drop(self.0.wait_until(is_known).await);
     }
 }
 

@@ -66,7 +66,7 @@ mod tests {
             member: 2,
             incarnation: 7,
         };
-        let position = openraft::testing::log_id(3, 2, 9_u64);
+        let position = openraft::testing::log_id::<crate::raft::Types>(3, 2, 9_u64);
         let vote = crate::raft::Vote::new_committed(4, 5);
         let records: [(Change<'_>, &[u8]); 5] = [
             (

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use aureole_ledger::Command;
-use openraft::{EntryPayload, RaftLogId as _};
+use openraft::EntryPayload;
 
 use super::LogError;
 use super::change::Change;
@@ -91,7 +91,7 @@ impl Memory {
     }
 
     pub(super) fn append(&mut self, entry: Entry, bytes: usize, place: RecordPosition) {
-        let log_id = *entry.get_log_id();
+        let log_id = entry.log_id;
         self.drop_entry(log_id.index);
         self.warm_from = self.warm_from.min(log_id.index);
         self.warm_bytes += bytes;

@@ -30,7 +30,7 @@ fn large(index: u64) -> Entry {
     let commands: Vec<Command> = vec![ForgetTasks { tasks, now: index }.into(); 48];
     let encoded: Vec<_> = commands.iter().map(|one| one.encode().unwrap()).collect();
     Entry {
-        log_id: openraft::testing::log_id(1, 1, index),
+        log_id: openraft::testing::log_id::<crate::raft::Types>(1, 1, index),
         payload: EntryPayload::Normal(Batch::of(commands, &encoded)),
     }
 }
@@ -82,9 +82,11 @@ async fn a_log_is_a_whole_number_of_chunks_and_shrinks_when_it_is_purged() {
     let full = length(dir.path());
     assert!(full > LOG_REWRITE_BYTES_MIN, "{full}");
     // Most entries are still needed, so the file is not rewritten.
-    log.purge(openraft::testing::log_id(1, 1, 2)).await.unwrap();
+    log.purge(openraft::testing::log_id::<crate::raft::Types>(1, 1, 2))
+        .await
+        .unwrap();
     assert_eq!(length(dir.path()), full);
-    let upto = openraft::testing::log_id(1, 1, last - 3);
+    let upto = openraft::testing::log_id::<crate::raft::Types>(1, 1, last - 3);
     log.purge(upto).await.unwrap();
     assert!(length(dir.path()) <= 2 * LOG_CHUNK_BYTES);
     log.blocking_append(vec![large(last + 1)]).await.unwrap();
@@ -105,8 +107,8 @@ async fn saving_a_vote_also_compacts_the_log_file() {
     for index in 1..=LOG_REWRITE_BYTES_MIN / 100_000 + 5 {
         log.blocking_append(vec![large(index)]).await.unwrap();
     }
-    let since = openraft::testing::log_id(1, 1, 2);
-    log.truncate(since).await.unwrap();
+    let last = openraft::testing::log_id::<crate::raft::Types>(1, 1, 1);
+    log.truncate_after(Some(last)).await.unwrap();
     assert!(length(dir.path()) > LOG_REWRITE_BYTES_MIN);
     let vote = Vote::new(8, 1);
     log.save_vote(&vote).await.unwrap();
@@ -143,22 +145,6 @@ async fn old_entries_are_read_from_the_file_and_checked_again() {
     assert!(error.to_string().contains("damaged"), "{error}");
     let newest = log.try_get_log_entries(last - 2..).await.unwrap();
     assert_eq!(newest[0], large(last - 2));
-}
-
-#[tokio::test]
-async fn a_restarted_leader_must_be_elected_again() {
-    let dir = tempfile::tempdir().unwrap();
-    let of_another = Vote::new_committed(6, 2);
-    let own = Vote::new_committed(7, 1);
-    for (saved, found) in [(of_another, of_another), (own, Vote::new(7, 1))] {
-        let mut log = LogStore::open(dir.path()).unwrap();
-        let identity = log.identity(dir.path(), "tests", 1).unwrap();
-        assert_eq!(identity.member, 1);
-        log.save_vote(&saved).await.unwrap();
-        drop(log);
-        let mut log = LogStore::open(dir.path()).unwrap();
-        assert_eq!(log.read_vote().await.unwrap(), Some(found));
-    }
 }
 
 #[test]

@@ -11,6 +11,7 @@ use aureole_channels::Dial;
 use aureole_ledger::commands::{DismissMember, NoteMember};
 use aureole_ledger::{CertificateId, Command, Denylist, Seat, State};
 use futures::future::join_all;
+use openraft::rt::WatchReceiver as _;
 use tokio::time::{Instant, sleep};
 
 use crate::group::Group;
@@ -35,7 +36,7 @@ pub trait MemberTls: Debug + Send + Sync {
 /// Keeps the ledger's record of the members' certificates current while this member leads.
 pub(crate) async fn keep_certificates(group: Arc<Group>) {
     let mut settled = Instant::now();
-    while group.raft.metrics().borrow().running_state.is_ok() {
+    while group.raft.metrics().borrow_watched().running_state.is_ok() {
         group.note_certificates().await;
         if !group.leads() || group.departed().is_empty() {
             settled = Instant::now();
@@ -133,7 +134,7 @@ impl Group {
     /// Commits a command, and has this member's connections follow it at once.
     async fn decide(&self, command: Command) -> Result<(), ProposeError> {
         let _no_transfer = self.writing.read().await;
-        write_one(&self.raft, command).await?;
+        write_one(self, command).await?;
         if let Some(tls) = &self.tls {
             tls.follow(&self.facts.read(State::denylist));
         }

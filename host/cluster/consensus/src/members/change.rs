@@ -4,15 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use aureole_ledger::{CertificateId, State};
-use openraft::error::{ClientWriteError, RaftError};
-use openraft::{ChangeMembers, Membership, RaftMetrics};
+use openraft::errors::{ClientWriteError, RaftError};
+use openraft::rt::WatchReceiver as _;
+use openraft::{ChangeMembers, Membership};
 
 use super::MemberError;
 use super::status::{lag, matched};
 use crate::group::Group;
 use crate::limits::{CATCH_UP_LAG_MAX, CATCH_UP_PATIENCE, MEMBERS_MAX, PROPOSE_PATIENCE};
-use crate::proposer::{ProposeError, write_nothing};
-use crate::raft::Member;
+use crate::proposer::{ProposeError, ask_for_lease, is_early, write_nothing};
+use crate::raft::{Member, Metrics};
 
 // === impl Group ===
 
@@ -36,7 +37,7 @@ impl Group {
             });
         }
         // Afterwards the state has any level that the previous leader raised.
-        write_nothing(&self.raft).await.map_err(unwritten)?;
+        write_nothing(self).await.map_err(unwritten)?;
         let (member, certificate) = self.ask(id, address, known.get(&id)).await?;
         let nodes = BTreeMap::from([(id, member.clone())]);
         match known.get(&id) {
@@ -134,7 +135,7 @@ impl Group {
 
     /// Waits until a learner has nearly the whole log.
     async fn catch_up(&self, id: u64) -> Result<(), MemberError> {
-        let near = |metrics: &RaftMetrics<u64, Member>| {
+        let near = |metrics: &Metrics| {
             matched(metrics, id, &self.network)
                 .is_some_and(|at| at.is_some() && lag(metrics, at) <= CATCH_UP_LAG_MAX)
         };
@@ -143,7 +144,7 @@ impl Group {
             .wait(Some(CATCH_UP_PATIENCE))
             .metrics(near, "a new member that has caught up")
             .await;
-        let metrics = self.raft.metrics().borrow().clone();
+        let metrics = self.raft.metrics().borrow_watched().clone();
         waited.map(|_| ()).map_err(|_| MemberError::Behind {
             id,
             lag: lag(&metrics, matched(&metrics, id, &self.network).flatten()),
@@ -179,19 +180,34 @@ impl Group {
 
     /// Commits a change of the members.
     async fn change(&self, change: ChangeMembers<u64, Member>) -> Result<(), MemberError> {
-        let changed = self.raft.change_membership(change, false);
+        let began = tokio::time::Instant::now();
+        let changed = async {
+            loop {
+                match self.raft.change_membership(change.clone(), false).await {
+                    // A repeated change also finishes one that was refused between its two entries.
+                    Err(RaftError::APIError(error)) if is_early(&error) && self.leads() => {
+                        ask_for_lease(self).await;
+                    }
+                    decided => break decided,
+                }
+            }
+        };
         let decided = tokio::time::timeout(PROPOSE_PATIENCE, changed).await;
         let decided = decided.map_err(|_| undecided(PROPOSE_PATIENCE))?;
         match decided {
-            Ok(_) => Ok(()),
+            Ok(_) => {
+                self.step_down_if_removed().await;
+                Ok(())
+            }
             Err(RaftError::APIError(ClientWriteError::ForwardToLeader(_))) => {
                 Err(MemberError::NoLeader)
             }
-            Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(refused))) => {
-                Err(MemberError::Refused {
-                    reason: refused.to_string(),
-                })
+            Err(RaftError::APIError(ClientWriteError::LogEntryDiscarded(_))) => {
+                Err(undecided(began.elapsed()))
             }
+            Err(RaftError::APIError(refused)) => Err(MemberError::Refused {
+                reason: refused.to_string(),
+            }),
             Err(RaftError::Fatal(fatal)) => Err(MemberError::Stopped {
                 reason: fatal.to_string(),
             }),
@@ -209,13 +225,13 @@ impl Group {
     /// The members and voters, as this member knows them.
     pub(super) fn membership(&self) -> Membership<u64, Member> {
         let metrics = self.raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         metrics.membership_config.membership().clone()
     }
 
     pub(crate) fn members(&self) -> BTreeMap<u64, Member> {
         let metrics = self.raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         let nodes = metrics.membership_config.membership().nodes();
         nodes.map(|(&id, member)| (id, member.clone())).collect()
     }
@@ -233,7 +249,7 @@ impl Group {
     /// All voters. During a change, both the old and the new ones.
     pub(crate) fn voters(&self) -> BTreeSet<u64> {
         let metrics = self.raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         metrics.membership_config.membership().voter_ids().collect()
     }
 

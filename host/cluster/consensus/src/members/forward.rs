@@ -6,6 +6,7 @@ use aureole_api::internal::v1;
 use aureole_api::internal::v1::members_client::MembersClient;
 use aureole_channels::Channel;
 use aureole_ledger::Act;
+use openraft::rt::WatchReceiver as _;
 use tonic::{Code, Response, Status};
 
 use super::{ClusterStatus, MemberError, UnsafeChange};
@@ -137,7 +138,7 @@ impl Group {
     }
 
     fn other_leader(&self) -> Option<Leader> {
-        let leader = self.leader_in(&self.raft.metrics().borrow());
+        let leader = self.leader_in(&self.raft.metrics().borrow_watched());
         leader.filter(|leader| leader.id != self.identity.member)
     }
 

@@ -6,6 +6,7 @@ use std::fmt::Debug;
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::members_client::MembersClient;
 use futures::future::join_all;
+use openraft::rt::WatchReceiver as _;
 use tokio::time::timeout;
 
 use super::MemberError;
@@ -34,10 +35,10 @@ impl Group {
         accepts_loss: bool,
     ) -> Result<Option<String>, MemberError> {
         // Only a member that takes this entry has its disk, and can write to it.
-        write_nothing(&self.raft).await.map_err(unwritten)?;
+        write_nothing(self).await.map_err(unwritten)?;
         let recount = {
             let metrics = self.raft.metrics();
-            let metrics = metrics.borrow();
+            let metrics = metrics.borrow_watched();
             v1::Recount {
                 wanted: metrics.last_log_index.unwrap_or(0),
                 // What came later is on a majority of the present voters, which overlaps every majority after one change.

@@ -5,6 +5,7 @@ use aureole_ledger::State;
 use crate::group::{Group, leads};
 use crate::network::Network;
 use crate::raft::Metrics;
+use openraft::rt::WatchReceiver as _;
 
 /// The state of the group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,7 +70,7 @@ pub struct MemberStatus {
 impl ClusterStatus {
     /// Builds the status from this member's own view.
     pub(crate) fn of(group: &Group) -> Self {
-        let metrics = group.raft.metrics().borrow().clone();
+        let metrics = group.raft.metrics().borrow_watched().clone();
         let leader = group.leader_in(&metrics).map(|leader| leader.id);
         let membership = metrics.membership_config.membership();
         let voters: Vec<u64> = membership.voter_ids().collect();

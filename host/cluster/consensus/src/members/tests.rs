@@ -11,8 +11,7 @@ use aureole_api::internal::v1;
 use aureole_api::internal::v1::raft_server::{self, RaftServer};
 use aureole_channels::{Dial, DialError};
 use aureole_ledger::LEVEL;
-use futures::FutureExt as _;
-use openraft::ChangeMembers;
+use openraft::{ChangeMembers, EntryPayload, Membership};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio::sync::Notify;
@@ -150,7 +149,7 @@ async fn a_change_while_another_is_undecided_is_refused() {
     let seen = group.raft.wait(None).metrics(both, "two voters").await;
     seen.unwrap();
     let error = group.remove(2, false).await.unwrap_err();
-    assert!(matches!(error, MemberError::Undecided { .. }), "{error}");
+    assert!(matches!(error, MemberError::NoLeader), "{error}");
     undecided.abort();
 }
 
@@ -176,11 +175,15 @@ async fn second() -> (Consensus, String, TempDir) {
     (started, address, dir)
 }
 
-/// Commits only the first entry of a change, as if a timeout or the loss of the leader had
-/// prevented the second.
-async fn interrupt(group: &Group, change: ChangeMembers<u64, Member>) {
-    let changed = group.raft.change_membership(change, false);
-    assert!(changed.now_or_never().is_none());
+/// Commits only the first of a change's two entries, as a leader of 0.2.0 does that is lost between them.
+async fn interrupt(group: &Group, voters: BTreeSet<u64>) {
+    let both = Membership::new(vec![group.voters(), voters], group.members()).unwrap();
+    crate::group::confirm(group).await.unwrap();
+    group
+        .raft
+        .append_membership(both, EntryPayload::Blank, [])
+        .await
+        .unwrap();
     let half = |metrics: &Metrics| {
         let members = &metrics.membership_config;
         members.membership().get_joint_config().len() == 2
@@ -206,15 +209,13 @@ async fn a_change_that_was_interrupted_is_shown_and_the_same_verb_finishes_it() 
     let learners = ChangeMembers::AddNodes(BTreeMap::from([(2, second.group.me())]));
     group.raft.change_membership(learners, false).await.unwrap();
 
-    let voters = ChangeMembers::AddVoterIds(BTreeSet::from([2]));
-    interrupt(group, voters).await;
+    interrupt(group, [1, 2].into()).await;
     assert_eq!(changing(group), [(1, None), (2, Some(true))]);
     group.add(2, &address, false).await.unwrap();
     assert_eq!(changing(group), [(1, None), (2, None)]);
     assert_eq!(group.voters(), [1, 2].into());
 
-    let voters = ChangeMembers::RemoveVoters(BTreeSet::from([2]));
-    interrupt(group, voters).await;
+    interrupt(group, [1].into()).await;
     assert_eq!(changing(group), [(1, None), (2, Some(false))]);
     group.remove(2, false).await.unwrap();
     assert_eq!(changing(group), [(1, None)]);
@@ -231,7 +232,7 @@ async fn a_member_that_stops_during_a_change_says_so() {
     let group = Arc::clone(&started.group);
     let added = tokio::spawn(async move { group.add(2, &address, false).await });
     gated.asked.notified().await;
-    started.group.halt.end(&started.group.raft).await;
+    crate::group::shut_down(&started.group.raft).await;
     gated.answers.notify_one();
     let error = added.await.unwrap().unwrap_err();
     assert!(matches!(error, MemberError::Stopped { .. }), "{error}");

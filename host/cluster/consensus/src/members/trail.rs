@@ -16,6 +16,7 @@ use aureole_api::internal::v1::members_client::MembersClient;
 use aureole_ledger::commands;
 use aureole_ledger::{Act, Command, Outcome};
 use futures::stream::{FuturesUnordered, StreamExt as _};
+use openraft::rt::WatchReceiver as _;
 use tokio::time::{sleep, timeout};
 use tonic::Code;
 
@@ -108,7 +109,9 @@ impl AuditRecorder {
     /// Sends an act to the leader, as far as this member knows it.
     async fn tell(&self, command: &Command) -> Result<(), AuditFailure> {
         let me = self.group.identity.member;
-        let leader = self.group.leader_in(&self.group.raft.metrics().borrow());
+        let leader = self
+            .group
+            .leader_in(&self.group.raft.metrics().borrow_watched());
         match leader {
             Some(leader) if leader.id == me => self.put(command.clone()).await,
             Some(leader) => self.pass_on(leader.id, &leader.address, command).await,

@@ -1,8 +1,7 @@
-//! Transfers leadership to another member, which openraft 0.9 does not support itself.
+//! Transfers leadership to another member, with messages that members of 0.2.0 know too.
 //!
 //! 1. The leader stops writing, and waits until the successor has its whole log.
-//! 2. It tells the other voters, and itself, to forget its lease and to wait for the successor
-//!    (`Group::forget_lease`).
+//! 2. It tells the other voters, and itself, who the successor is (`Group::predecessor_of`).
 //! 3. It tells the successor to stand for election, which no lease blocks now.
 //!
 //! A failure on the way only causes an election, because members vote only for a candidate that has
@@ -10,14 +9,14 @@
 
 use aureole_leadership::TRANSFER_PATIENCE;
 use futures::future::join_all;
-use openraft::RaftMetrics;
+use openraft::rt::WatchReceiver as _;
 use tokio::time::timeout;
 
 use super::MemberError;
 use super::status::{lag, matched};
 use crate::group::{Group, leader_of};
 use crate::network::message::HandOver;
-use crate::raft::Member;
+use crate::raft::Metrics;
 
 // === impl Group ===
 
@@ -25,7 +24,7 @@ impl Group {
     /// Returns the last entry that another voter is known to have, if this member leads.
     pub(crate) fn voters_log(&self, id: u64) -> Option<u64> {
         let is_other_voter = id != self.identity.member && self.voters().contains(&id);
-        let known = matched(&self.raft.metrics().borrow(), id, &self.network);
+        let known = matched(&self.raft.metrics().borrow_watched(), id, &self.network);
         known.flatten().filter(|_| is_other_voter)
     }
 
@@ -42,49 +41,52 @@ impl Group {
         }
         let still = self.writing.write().await;
         self.wait_for_log(successor).await?;
-        let vote = self.raft.metrics().borrow().vote;
+        let vote = self.raft.metrics().borrow_watched().vote;
         let hand_over = HandOver {
             vote: vote.into(),
             successor,
         };
         let sync = self.last_sync();
-        // Each member writes its new vote, and its disk may be slow. It is enough that the message has arrived, because
-        // Raft handles the successor's request after it.
-        let (_, forgotten) = tokio::join!(
-            timeout(
-                self.timeouts.candidacy_answer(),
-                self.tell_voters(&hand_over)
-            ),
-            timeout(self.timeouts.heartbeat, self.forget_lease(&hand_over)),
-        );
-        if let Ok(Err(fatal)) = forgotten {
-            let reason = fatal.to_string();
-            return Err(MemberError::Stopped { reason });
-        }
+        self.await_successor(&hand_over);
+        // A member of 0.2.0 writes a new vote, and its disk may be slow. It is enough that the message has arrived,
+        // because Raft handles the successor's request after it.
+        let _ = timeout(
+            self.timeouts.candidacy_answer(),
+            self.tell_voters(&hand_over),
+        )
+        .await;
         if let Err(error) = self.network.peer(successor, &member).elect(vote).await {
-            // The successor may be gone, so this member stands again without waiting for it.
+            // The successor may be gone, so this member goes on without waiting for it.
             self.awaited.send_replace(None);
             return Err(MemberError::unreachable(successor, &member.address, &error));
         }
-        drop(still);
-        let leads = |metrics: &RaftMetrics<u64, Member>| {
-            leader_of(metrics, false, &self.network).is_some_and(|leader| leader.id == successor)
-        };
         let patience = TRANSFER_PATIENCE.max(self.timeouts.succession(sync));
-        let taken = self.raft.wait(Some(patience));
-        taken
-            .metrics(leads, "the successor leads")
-            .await
-            .map_err(|_| MemberError::NotTaken {
+        let waiter = self.raft.wait(None);
+        let taken = async {
+            // One more entry would leave the successor's log behind, and cost it the election.
+            let has_ended = |metrics: &Metrics| metrics.vote != vote;
+            waiter
+                .metrics(has_ended, "the end of this leadership")
+                .await?;
+            drop(still);
+            let leads = |metrics: &Metrics| {
+                leader_of(metrics, false, &self.network)
+                    .is_some_and(|leader| leader.id == successor)
+            };
+            waiter.metrics(leads, "the successor leads").await
+        };
+        if !matches!(timeout(patience, taken).await, Ok(Ok(_))) {
+            return Err(MemberError::NotTaken {
                 id: successor,
                 waited: patience,
-            })?;
+            });
+        }
         // Raft knows it from the successor's first append, which may still wait for the disk.
         self.heard_leader();
         Ok(())
     }
 
-    /// Tells the voters, apart from the successor, to forget this leader's lease.
+    /// Tells the voters, apart from the successor, who that is.
     async fn tell_voters(&self, hand_over: &HandOver) {
         let mut others = self.voters();
         others.retain(|id| *id != hand_over.successor && *id != self.identity.member);
@@ -102,7 +104,7 @@ impl Group {
 
     /// Waits until a member has this leader's whole log.
     async fn wait_for_log(&self, id: u64) -> Result<(), MemberError> {
-        let whole = |metrics: &RaftMetrics<u64, Member>| {
+        let whole = |metrics: &Metrics| {
             matched(metrics, id, &self.network).is_some_and(|at| lag(metrics, at) == 0)
         };
         let waited = self
@@ -110,7 +112,7 @@ impl Group {
             .wait(Some(TRANSFER_PATIENCE))
             .metrics(whole, "a successor that has everything")
             .await;
-        let metrics = self.raft.metrics().borrow().clone();
+        let metrics = self.raft.metrics().borrow_watched().clone();
         waited.map(|_| ()).map_err(|_| MemberError::Behind {
             id,
             lag: lag(&metrics, matched(&metrics, id, &self.network).flatten()),

@@ -98,21 +98,22 @@ pub(crate) fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, Messa
     }
 }
 
-/// Encodes an append, or says how many of its entries fit.
+/// Encodes an append with as many of its entries as fit. Also returns the position at which it ends.
 pub(crate) fn encode_append(
     append: &AppendEntriesRequest<Types>,
     bytes_max: usize,
-) -> Result<Result<Vec<u8>, u64>, MessageError> {
+) -> Result<(Vec<u8>, Option<raft::LogId>), MessageError> {
     let mut entries = Vec::with_capacity(append.entries.len());
-    let mut bytes = 0;
+    let (mut bytes, mut last) = (0, append.prev_log_id);
     for entry in &append.entries {
         let encoded = encode_entry(entry)?;
         bytes += encoded.1.len();
         // One entry always fits: its size has a limit of its own.
         if bytes > bytes_max && !entries.is_empty() {
-            return Ok(Err(u64::try_from(entries.len()).unwrap_or(1)));
+            break;
         }
         entries.push(encoded);
+        last = Some(entry.log_id);
     }
     encode(&Append {
         vote: append.vote.into(),
@@ -120,7 +121,7 @@ pub(crate) fn encode_append(
         committed: append.leader_commit.map(LogId::from),
         entries: raw(&entries),
     })
-    .map(Ok)
+    .map(|payload| (payload, last))
 }
 
 fn raw(entries: &[(u64, Vec<u8>)]) -> Vec<(u64, RawBytes<'_>)> {

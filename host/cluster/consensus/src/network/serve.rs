@@ -10,9 +10,9 @@ use aureole_api::internal::v1;
 use aureole_api::internal::v1::raft_server::Raft as RaftRpc;
 use aureole_ledger::{LEVEL, State, StateError};
 use futures::stream::Empty;
-use openraft::Snapshot;
-use openraft::error::{Fatal, RaftError};
-use openraft::raft::AppendEntriesResponse;
+use openraft::errors::{Fatal, RaftError};
+use openraft::raft::{AppendError, AppendResult};
+use openraft::rt::WatchReceiver as _;
 use serde::Serialize;
 use tokio::sync::Semaphore;
 use tonic::metadata::MetadataValue;
@@ -20,7 +20,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::message::{HandOver, MessageError, SnapshotHeader, decode, decode_append, encode};
 use super::{
-    Answer, CERTIFICATE_HEADER, CONDITION_HEADER, NEWEST_HEADER, SPEED_HEADER, STANDING_HEADER,
+    CERTIFICATE_HEADER, CONDITION_HEADER, NEWEST_HEADER, SPEED_HEADER, STANDING_HEADER,
     UNFIT_HEADER,
 };
 use crate::encoding::{self, AppendReply, Stop, VoteReply, VoteRequest};
@@ -29,7 +29,7 @@ use crate::limits::{
     APPENDS_AT_ONCE, SNAPSHOT_BYTES_MAX, SNAPSHOT_PART_BYTES, SNAPSHOT_SILENCE_MAX,
 };
 use crate::log::LogError;
-use crate::raft::Vote;
+use crate::raft::{Snapshot, Types, Vote};
 use crate::runtime::apart;
 use crate::snapshot::{SnapshotState, Stored};
 
@@ -139,7 +139,10 @@ impl RaftService {
 
     /// Lets Raft handle an append, and completes it even if the caller no longer waits. Otherwise a
     /// blocked disk would fill the queue with repeated requests of an impatient leader.
-    async fn appended(&self, request: v1::RaftRequest) -> Result<Answer, Status> {
+    async fn appended(
+        &self,
+        request: v1::RaftRequest,
+    ) -> Result<Result<AppendResult<Types>, Fatal<Types>>, Status> {
         self.check(request.envelope.as_ref())?;
         let append = decode_append(&request.payload).map_err(|error| self.unusable(&error))?;
         let permit = Arc::clone(&self.appending).try_acquire_owned();
@@ -151,7 +154,7 @@ impl RaftService {
         let group = Arc::clone(&self.group);
         let answered = tokio::spawn(async move {
             let answer = fatal(group.raft.append_entries(append).await);
-            if !matches!(answer, Err(_) | Ok(AppendEntriesResponse::HigherVote(_))) {
+            if !matches!(answer, Err(_) | Ok(Err(AppendError::HigherVote(_)))) {
                 group.heard_leader();
             }
             drop(permit);
@@ -166,7 +169,7 @@ impl RaftService {
     async fn hand_over(&self, request: Request<v1::RaftRequest>) -> Result<HandOver, Status> {
         let payload = self.payload(request)?;
         let hand_over: HandOver = decode(&payload).map_err(|error| self.unusable(&error))?;
-        let vote = self.group.raft.metrics().borrow().vote;
+        let vote = self.group.raft.metrics().borrow_watched().vote;
         let senders = Vote::from(hand_over.vote);
         if vote != senders || !vote.is_committed() {
             return Err(Status::failed_precondition(format!(
@@ -233,14 +236,14 @@ async fn next_part(
 }
 
 /// Encodes Raft's answer, which may be the error that Raft has stopped.
-fn reply<T: Serialize>(answer: Result<T, Fatal<u64>>) -> Reply {
+fn reply<T: Serialize>(answer: Result<T, Fatal<Types>>) -> Reply {
     let payload = encode(&answer.map_err(Stop::from));
     let payload = payload.map_err(|error| Status::internal(error.to_string()))?;
     Ok(Response::new(v1::RaftReply { payload }))
 }
 
 #[allow(clippy::result_large_err, reason = "it is openraft's error")]
-fn fatal<T>(answer: Result<T, RaftError<u64>>) -> Result<T, Fatal<u64>> {
+fn fatal<T>(answer: Result<T, RaftError<Types>>) -> Result<T, Fatal<Types>> {
     answer.map_err(|error| match error {
         RaftError::Fatal(fatal) => fatal,
         RaftError::APIError(never) => match never {},
@@ -269,10 +272,9 @@ impl RaftRpc for RaftService {
     async fn vote(&self, request: Request<v1::RaftRequest>) -> Reply {
         let payload = self.payload(request)?;
         let request: VoteRequest = decode(&payload).map_err(|error| self.unusable(&error))?;
-        let answer = match self.group.refuses_votes().await {
-            Some(refusal) => Ok(refusal),
-            None => fatal(self.group.raft.vote(request.into()).await),
-        };
+        let mut request = openraft::raft::VoteRequest::from(request);
+        request.leadership_transfer_from = self.group.predecessor_of(request.vote);
+        let answer = fatal(self.group.raft.vote(request).await);
         reply(answer.map(VoteReply::from))
     }
 
@@ -288,17 +290,14 @@ impl RaftRpc for RaftService {
 
     async fn step_down(&self, request: Request<v1::RaftRequest>) -> Reply {
         let hand_over = self.hand_over(request).await?;
-        self.group
-            .forget_lease(&hand_over)
-            .await
-            .map_err(|fatal| Status::unavailable(fatal.to_string()))?;
+        self.group.await_successor(&hand_over);
         answered()
     }
 
     async fn elect(&self, request: Request<v1::RaftRequest>) -> Reply {
         let hand_over = self.hand_over(request).await?;
         self.group.await_successor(&hand_over);
-        let elected = self.group.raft.trigger().elect().await;
+        let elected = self.group.raft.trigger().elect(false).await;
         elected.map_err(|fatal| Status::unavailable(fatal.to_string()))?;
         answered()
     }
@@ -327,7 +326,13 @@ impl RaftRpc for RaftService {
             return Err(Status::unavailable("the disk of this member's log hangs"));
         }
         let newest = self.group.network.newest();
-        let running = self.group.raft.metrics().borrow().running_state.clone();
+        let running = self
+            .group
+            .raft
+            .metrics()
+            .borrow_watched()
+            .running_state
+            .clone();
         // Raft answers nothing during a sync, so it is asked only if the log is empty.
         let has_data = match newest {
             Some(_) => running.map(|()| true),
@@ -381,7 +386,7 @@ async fn install(group: &Group, header: SnapshotHeader, state: Vec<u8>) -> Reply
     let Stored { meta, state } = kept.map_err(|error| Status::internal(error.to_string()))?;
     let snapshot = Snapshot {
         meta,
-        snapshot: Box::new(SnapshotState::Read(state)),
+        snapshot: SnapshotState::Read(state),
     };
     let answer = group
         .raft

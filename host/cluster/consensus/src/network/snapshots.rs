@@ -21,10 +21,7 @@ use crate::snapshot::SnapshotError;
 
 impl Peer {
     /// Sends a snapshot over a channel of its own. Returns the member's vote.
-    pub(super) async fn send_snapshot(
-        &self,
-        vote: Vote,
-    ) -> Result<Result<encoding::Vote, Stop>, PeerError> {
+    pub(super) async fn send_snapshot(&self, vote: Vote) -> Result<encoding::Vote, PeerError> {
         let _ = self.hello().await?;
         // Read the current file, which may be newer than the snapshot that openraft knows.
         let file = self.network.snapshots.clone();
@@ -58,7 +55,9 @@ impl Peer {
             waited: SNAPSHOT_PATIENCE,
         })?;
         let reply = answer.map_err(|status| refused(self.target, address, &status))?;
-        decode(&reply.into_inner().payload).map_err(|source| self.failed(source))
+        let answer: Result<_, Stop> =
+            decode(&reply.into_inner().payload).map_err(|source| self.failed(source))?;
+        answer.map_err(|stop| self.stopped(stop))
     }
 }
 

@@ -10,25 +10,25 @@ use std::time::Duration;
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::raft_server::{self, RaftServer};
 use aureole_channels::{Dial, DialError};
-use openraft::error::{Fatal, RPCError, StreamingError};
-use openraft::network::{RPCOption, RaftNetwork as _};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
-use openraft::{EntryPayload, Snapshot};
+use openraft::EntryPayload;
+use openraft::errors::{RPCError, StreamingError};
+use openraft::network::{RPCOption, RaftNetworkV2 as _};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
 use parking_lot::Mutex;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio::runtime::{Handle, RuntimeFlavor};
-use tokio::time::Instant;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::{Channel, Endpoint, Server};
 use tonic::{Request, Response, Status, Streaming};
 
 use super::message::encode;
-use super::{Answer, Network, Peer, RpcError};
+use super::{Network, Peer, RpcError};
+use crate::encoding::{AppendReply, Stop};
 use crate::identity::Identity;
 use crate::limits::APPEND_BYTES_MIN;
 use crate::log::LogStore;
-use crate::raft::{Entry, LogId, Member, SnapshotMeta, Types, Vote};
+use crate::raft::{Entry, LogId, Member, Snapshot, SnapshotMeta, Types, Vote};
 use crate::runtime::RaftRuntime;
 use crate::snapshot::{SnapshotFile, SnapshotState};
 
@@ -69,6 +69,8 @@ struct Scripted {
     answers: Arc<Mutex<VecDeque<Option<Answer>>>>,
 }
 
+type Answer = Result<AppendReply, Stop>;
+
 type Reply = Result<Response<v1::RaftReply>, Status>;
 
 fn silent() -> Reply {
@@ -81,7 +83,7 @@ impl raft_server::Raft for Scripted {
 
     async fn append(&self, _: Request<v1::RaftRequest>) -> Reply {
         let answer = self.answers.lock().pop_front();
-        let Some(answer) = answer.unwrap_or(Some(Ok(AppendEntriesResponse::Success))) else {
+        let Some(answer) = answer.unwrap_or(Some(Ok(AppendReply::Success))) else {
             return std::future::pending().await;
         };
         let payload = encode(&answer).unwrap();
@@ -163,13 +165,12 @@ impl Connection {
     }
 
     /// Sends an append, with or without the entry that follows `previous`.
-    #[expect(clippy::result_large_err, reason = "the error is openraft's")]
     async fn append(
         &mut self,
         previous: Option<u64>,
         committed: Option<u64>,
         has_entry: bool,
-    ) -> Result<AppendEntriesResponse<u64>, RpcError> {
+    ) -> Result<AppendResult<Types>, RpcError> {
         let next = previous.map_or(0, |index| index + 1);
         let append = AppendEntriesRequest::<Types> {
             vote: Vote::new_committed(1, 1),
@@ -187,7 +188,7 @@ impl Connection {
 }
 
 fn position(index: u64) -> LogId {
-    LogId::new(openraft::CommittedLeaderId::new(1, 1), index)
+    openraft::testing::log_id::<Types>(1, 1, index)
 }
 
 fn blank(index: u64) -> Entry {
@@ -203,41 +204,46 @@ async fn append_responses_reach_raft_unchanged() {
     let higher = Vote::new_committed(7, 3);
     for has_entry in [true, false] {
         let answer = way.append(Some(1), Some(1), has_entry).await.unwrap();
-        assert!(matches!(answer, AppendEntriesResponse::Success));
-        way.script(Some(Ok(AppendEntriesResponse::Conflict)));
+        assert_eq!(answer, Ok(Some(position(1 + u64::from(has_entry)))));
+        way.script(Some(Ok(AppendReply::Conflict)));
         let answer = way.append(Some(1), Some(1), has_entry).await.unwrap();
-        assert!(matches!(answer, AppendEntriesResponse::Conflict));
-        way.script(Some(Ok(AppendEntriesResponse::HigherVote(higher))));
+        assert!(
+            matches!(answer, Err(AppendError::Conflict { log_id, .. }) if log_id == position(1))
+        );
+        way.script(Some(Ok(AppendReply::HigherVote(higher.into()))));
         let answer = way.append(Some(1), Some(1), has_entry).await.unwrap();
-        assert!(matches!(answer, AppendEntriesResponse::HigherVote(vote) if vote == higher));
+        assert_eq!(answer, Err(AppendError::HigherVote(higher)));
     }
 }
 
 #[tokio::test]
 async fn an_append_without_an_answer_is_an_error_also_where_it_only_reports_a_commit() {
     let mut way = Connection::new().await;
-    way.append(Some(0), None, true).await.unwrap();
+    way.append(Some(0), None, true).await.unwrap().unwrap();
     way.script(None);
     let late = way.append(Some(1), Some(1), false).await.unwrap_err();
     assert!(matches!(late, RPCError::Timeout(_)), "{late}");
-    way.script(Some(Ok(AppendEntriesResponse::Conflict)));
+    way.script(Some(Ok(AppendReply::Conflict)));
     let answer = way.append(Some(1), Some(2), false).await.unwrap();
-    assert!(matches!(answer, AppendEntriesResponse::Conflict));
+    assert!(matches!(answer, Err(AppendError::Conflict { log_id, .. }) if log_id == position(1)));
 }
 
 #[tokio::test]
 async fn a_member_whose_raft_has_stopped_says_so() {
     let mut way = Connection::new().await;
-    way.script(Some(Err(Fatal::Stopped)));
+    way.script(Some(Err(Stop::ShutDown)));
     let stopped = way.append(Some(1), None, true).await.unwrap_err();
-    assert!(matches!(stopped, RPCError::RemoteError(_)), "{stopped}");
-    way.append(Some(1), None, true).await.unwrap();
+    assert!(
+        stopped.to_string().contains("member 2 has stopped"),
+        "{stopped}"
+    );
+    way.append(Some(1), None, true).await.unwrap().unwrap();
 }
 
 #[tokio::test]
 async fn entries_that_do_not_pass_a_slow_link_in_time_are_sent_in_smaller_appends() {
     let mut way = Connection::new().await;
-    way.append(None, None, true).await.unwrap();
+    way.append(None, None, true).await.unwrap().unwrap();
     way.script(None);
     way.append(Some(0), None, true).await.unwrap_err();
     assert_eq!(way.peer.append_bytes, APPEND_BYTES_MIN);
@@ -249,13 +255,9 @@ async fn entries_that_do_not_pass_a_slow_link_in_time_are_sent_in_smaller_append
         entries: [1, 2].map(blank).into(),
         leader_commit: None,
     };
-    let refused = way.peer.append_entries(two, RPCOption::new(PATIENCE)).await;
-    assert!(
-        matches!(&refused, Err(RPCError::PayloadTooLarge(few)) if few.entries_hint() == 1),
-        "{refused:?}"
-    );
-    // A single entry is sent whatever its size, and a success raises the limit.
-    way.append(Some(0), None, true).await.unwrap();
+    let sent = way.peer.append_entries(two, RPCOption::new(PATIENCE)).await;
+    // A single entry is sent whatever its size, only it counts as arrived, and a success raises the limit.
+    assert_eq!(sent.unwrap(), Ok(Some(position(1))));
     assert_eq!(way.peer.append_bytes, 2);
 }
 
@@ -265,7 +267,7 @@ async fn no_snapshot_is_read_for_a_member_that_fails_the_handshake() {
     let file = SnapshotFile::open(way.dir.path()).unwrap();
     let snapshot = Snapshot {
         meta: SnapshotMeta::default(),
-        snapshot: Box::new(SnapshotState::InFile(file)),
+        snapshot: SnapshotState::InFile(file),
     };
     let (vote, option) = (Vote::new_committed(1, 1), RPCOption::new(PATIENCE));
     let cancel = std::future::pending();
@@ -279,13 +281,11 @@ async fn no_snapshot_is_read_for_a_member_that_fails_the_handshake() {
 }
 
 #[tokio::test]
-async fn a_member_that_is_down_fails_a_read_when_the_others_have_had_time_to_answer() {
+async fn a_conflict_with_an_append_that_names_no_position_is_an_error() {
     let mut way = Connection::new().await;
-    way.peer.member.address = "127.0.0.1:1".to_owned();
-    let begun = Instant::now();
-    let down = way.append(Some(0), None, false).await.unwrap_err();
-    assert!(matches!(down, RPCError::Unreachable(_)), "{down}");
-    assert!(begun.elapsed() >= RPCOption::new(PATIENCE).soft_ttl());
+    way.script(Some(Ok(AppendReply::Conflict)));
+    let error = way.append(None, None, false).await.unwrap_err();
+    assert!(error.to_string().contains("does not fit"), "{error}");
 }
 
 #[tokio::test]
