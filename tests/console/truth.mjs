@@ -205,6 +205,7 @@ const STORIES = {
     await lacks("in 30 d");
     await browser.goto("#/audit", "Audit trail");
     assert.equal(await page.getByRole("cell", { name: "Tenant's settings saved" }).count(), 5);
+    await sees("weight from 9 to 8");
     await browser.goto("#/webhooks", "Webhooks");
     await sees("Webhooks are off");
     await lacks(/Create one|New webhook/);

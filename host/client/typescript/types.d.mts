@@ -1453,6 +1453,8 @@ export interface Webhook {
   public_inputs: boolean;
   /** The secret for checking signatures, `whsec_...`. Only the answer that created it has it. */
   secret?: string;
+  /** The tenant whose events it sends. Missing if the leader runs 0.2.0. */
+  tenant?: string;
   /** The receiver's URL. */
   url: string;
 }

@@ -154,6 +154,37 @@ async fn another_tenants_resources_look_like_missing_ones() -> anyhow::Result<()
 }
 
 #[tokio::test]
+async fn an_administrator_finds_and_deletes_a_tenants_webhook_but_gets_no_secret()
+-> anyhow::Result<()> {
+    let receiver = Receiver::answering(200)?;
+    let options = Options {
+        config: Receiver::config(&[&receiver], 1_000),
+        ..Options::default()
+    };
+    let node = Node::start_with(options)?;
+    let (admin, key) = (
+        node.client()?,
+        key_of(node.url(), "acme", Role::Author).await?,
+    );
+    let acme = Client::new(node.url())?.with_key(&key.secret);
+    let request = WebhookRequest {
+        url: receiver.url(),
+        events: None,
+        public_inputs: false,
+    };
+    let id = acme.create_webhook(&request).await?.id;
+    let found = admin.webhook(&id).await?;
+    ensure!(found.tenant.as_deref() == Some("acme") && found.secret.is_none());
+    ensure!(admin.webhooks().await?.webhooks == [found]);
+    ensure!(admin.deliveries(&id).await?.deliveries.is_empty());
+    ensure!(code(admin.rotate_webhook_secret(&id).await)? == "webhook.unknown");
+    ensure!(code(admin.test_webhook(&id).await)? == "webhook.unknown");
+    admin.delete_webhook(&id).await?;
+    ensure!(acme.webhooks().await?.webhooks.is_empty());
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_shared_plugin_is_used_by_its_recipients_and_retired_only_by_its_uploader()
 -> anyhow::Result<()> {
     let node = Node::with_plugins(&["preimage"]).await?;

@@ -4217,6 +4217,9 @@ pub struct Webhook {
     /// Until this time, events are also signed with the previous secret. Absent unless the secret was changed.
     #[prost(string, optional, tag = "9")]
     pub previous_secret_until: ::core::option::Option<::prost::alloc::string::String>,
+    /// The tenant whose events it sends. Absent if the leader runs 0.2.0.
+    #[prost(string, optional, tag = "10")]
+    pub tenant: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The delivery of an event.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4429,7 +4432,7 @@ pub mod webhooks_client {
                 .insert(GrpcMethod::new("aureole.v1.Webhooks", "CreateWebhook"));
             self.inner.unary(req, path, codec).await
         }
-        /// Lists the tenant's webhooks.
+        /// Lists the tenant's webhooks, or every tenant's for an administrator.
         pub async fn list_webhooks(
             &mut self,
             request: impl tonic::IntoRequest<super::ListWebhooksRequest>,

@@ -45,6 +45,9 @@ pub struct WebhookRequest {
 pub struct Webhook {
     /// Its id.
     pub id: String,
+    /// The tenant whose events it sends. Missing if the leader runs 0.2.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tenant: Option<String>,
     /// The receiver's URL.
     pub url: String,
     /// The events that it sends.

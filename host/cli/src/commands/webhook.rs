@@ -63,12 +63,19 @@ fn brief(webhook: &View) {
         Some(_) => "  disabled",
         None => "",
     };
-    print::line(format_args!("{id}  {pending:>5} pending  {url}{disabled}"));
+    let tenant = webhook.tenant.as_ref().map(|it| format!("  of {it}"));
+    let tenant = tenant.unwrap_or_default();
+    print::line(format_args!(
+        "{id}  {pending:>5} pending  {url}{tenant}{disabled}"
+    ));
 }
 
 fn show(webhook: &View) {
     let events: Vec<&str> = webhook.events.iter().map(|event| event.name()).collect();
     print::line(format_args!("id             {}", webhook.id));
+    if let Some(tenant) = &webhook.tenant {
+        print::line(format_args!("tenant         {tenant}"));
+    }
     print::line(format_args!("url            {}", webhook.url));
     print::line(format_args!("events         {}", events.join(", ")));
     print::line(format_args!("public inputs  {}", webhook.public_inputs));

@@ -1418,6 +1418,8 @@ class Webhook(Document):
     """Whether events contain the task's public inputs."""
     secret: str | None
     """The secret for checking signatures, `whsec_...`. Only the answer that created it has it."""
+    tenant: str | None
+    """The tenant whose events it sends. Missing if the leader runs 0.2.0."""
     url: str
     """The receiver's URL."""
 

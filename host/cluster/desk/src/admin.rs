@@ -1,5 +1,7 @@
 //! Operations on tenants, API keys and the audit trail, and the check of callers' keys.
 
+use std::iter;
+
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::commands;
 use aureole_ledger::limits::{LABEL_BYTES_MAX, WEIGHT_MAX};
@@ -412,6 +414,7 @@ pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
             None,
             format!("weight {weight}, suspended {suspended}, {}", words(quotas)),
         ),
+        Act::TenantChanged { before, after } => (None, changes(before, after)),
         Act::KeyCreated {
             key,
             role,
@@ -505,17 +508,36 @@ pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
 }
 
 fn words(quotas: &Quotas) -> String {
+    let words = limits(quotas).map(|(name, limit)| format!("{limit} {name}"));
+    words.join(", ")
+}
+
+/// Names each setting of a tenant that differs, with its old and its new value.
+fn changes(before: &TenantRecord, after: &TenantRecord) -> String {
+    let weight = |tenant: &TenantRecord| ("weight", tenant.weight.to_string());
+    let [old, new] = [before, after].map(|it| iter::once(weight(it)).chain(limits(&it.quotas)));
+    let numbers = old.zip(new).filter(|(old, new)| old != new);
+    let numbers = numbers.map(|((name, old), (_, new))| format!("{name} from {old} to {new}"));
+    let suspension = match (before.suspended, after.suspended) {
+        (false, true) => Some("suspended".to_owned()),
+        (true, false) => Some("no longer suspended".to_owned()),
+        _ => None,
+    };
+    let changes = Vec::from_iter(suspension.into_iter().chain(numbers));
+    match changes.is_empty() {
+        true => "no setting changed".to_owned(),
+        false => changes.join(", "),
+    }
+}
+
+fn limits(quotas: &Quotas) -> [(&'static str, String); 4] {
     let limits = [
         ("live tasks", quotas.live_tasks),
         ("queued bytes", quotas.queued_bytes),
         ("core-seconds an hour", quotas.core_seconds),
         ("stored bytes", quotas.stored_bytes),
     ];
-    let words = limits.map(|(name, limit)| match limit {
-        Some(limit) => format!("{limit} {name}"),
-        None => format!("any {name}"),
-    });
-    words.join(", ")
+    limits.map(|(name, limit)| (name, limit.map_or("any".to_owned(), |it| it.to_string())))
 }
 
 fn quotas_view(quotas: &Quotas) -> rest::Quotas {

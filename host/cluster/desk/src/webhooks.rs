@@ -4,7 +4,7 @@ use aureole_api::{Problem, codes, rest};
 use aureole_ledger::commands::{self, AuditedChange};
 use aureole_ledger::limits::WEBHOOKS_OF_TENANT_MAX;
 use aureole_ledger::{
-    Delivery, DeliveryState, EventKind, Failure, Settlement, State, TaskId, WebhookChange,
+    Delivery, DeliveryState, EventKind, Failure, Role, Settlement, State, TaskId, WebhookChange,
     WebhookId, WebhookRecord,
 };
 use aureole_verbs::{
@@ -62,8 +62,11 @@ impl Handle<CreateWebhook> for Desk {
 impl Handle<ListWebhooks> for Desk {
     async fn handle(&self, caller: &Caller, _: ListWebhooks) -> Result<rest::WebhookList, Problem> {
         let webhooks = self.coordinator.read(|state| {
-            let of_tenant = state.webhooks_of(&caller.tenant);
-            of_tenant.map(|record| view(state, record)).collect()
+            let view = |record| view(state, record);
+            match caller.role {
+                Role::Admin => state.webhooks().map(view).collect(),
+                _ => state.webhooks_of(&caller.tenant).map(view).collect(),
+            }
         });
         Ok(rest::WebhookList { webhooks })
     }
@@ -85,7 +88,9 @@ impl Handle<DeleteWebhook> for Desk {
         caller: &Caller,
         DeleteWebhook { webhook }: DeleteWebhook,
     ) -> Result<(), Problem> {
-        let tenant = caller.tenant.clone();
+        let owner = |state: &State| seen(state, caller, webhook).map(|it| it.tenant.clone());
+        // The ledger answers for a webhook that the caller does not see.
+        let tenant = (self.coordinator.read(owner)).unwrap_or_else(|_| caller.tenant.clone());
         let command = commands::DeleteWebhook { webhook, tenant };
         self.propose_audited(caller, AuditedChange::DeleteWebhook(command))
             .await
@@ -165,7 +170,7 @@ impl Handle<ListDeliveries> for Desk {
         ListDeliveries { webhook: id }: ListDeliveries,
     ) -> Result<rest::DeliveryList, Problem> {
         self.coordinator.read(|state| {
-            owned(state, caller, id)?;
+            seen(state, caller, id)?;
             let mut shown = 0;
             let deliveries = state.deliveries_of(&id).filter(|(_, delivery)| {
                 shown += usize::from(delivery.is_pending());
@@ -257,7 +262,7 @@ impl Desk {
     /// Shows a webhook without its secret.
     fn show_webhook(&self, caller: &Caller, id: WebhookId) -> Result<rest::Webhook, Problem> {
         self.coordinator
-            .read(|state| Ok(view(state, owned(state, caller, id)?)))
+            .read(|state| Ok(view(state, seen(state, caller, id)?)))
     }
 
     async fn change_webhook(
@@ -349,9 +354,26 @@ fn owned<'a>(
     caller: &Caller,
     id: WebhookId,
 ) -> Result<&'a WebhookRecord, Problem> {
+    let record = seen(state, caller, id)?;
+    if record.tenant != caller.tenant {
+        let detail = format!(
+            "your tenant has no webhook {id}: use a key of the tenant {}",
+            record.tenant
+        );
+        return Err(Problem::new(codes::webhook::UNKNOWN, detail));
+    }
+    Ok(record)
+}
+
+/// A webhook that the caller may read and delete. An administrator must be able to find one that a thief has added.
+fn seen<'a>(
+    state: &'a State,
+    caller: &Caller,
+    id: WebhookId,
+) -> Result<&'a WebhookRecord, Problem> {
     let record = state.webhook(&id);
     record
-        .filter(|record| record.tenant == caller.tenant)
+        .filter(|record| caller.role == Role::Admin || record.tenant == caller.tenant)
         .ok_or_else(|| Problem::new(codes::webhook::UNKNOWN, format!("there is no webhook {id}")))
 }
 
@@ -360,6 +382,7 @@ fn view(state: &State, record: &WebhookRecord) -> rest::Webhook {
     let rotated = status.secret > 0;
     rest::Webhook {
         id: record.id.to_string(),
+        tenant: Some(record.tenant.to_string()),
         url: record.url.clone(),
         events: record.events.kinds().map(on_wire).collect(),
         public_inputs: record.public_inputs,

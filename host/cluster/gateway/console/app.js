@@ -77,6 +77,7 @@ const contextOf = (at, signal, watch) => ({
   watch,
   parts: at.parts.slice(1),
   query: at.query,
+  tenant: me.tenant,
   may: (...roles) => roles.includes(me.role),
   go: (path) => { location.hash = `#/${path}`; },
   title: (text) => { document.title = `${text} · Aureole`; },

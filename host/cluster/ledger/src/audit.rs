@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::limits::{AUDIT_KEPT, AUDIT_WAITING_MAX};
 use crate::{
     ArchiveMark, Digest, KeyId, Millis, PluginSettings, Quotas, Revoked, Role, TaskId, TenantId,
-    Visibility, WebhookChange, WebhookId, WorkerId,
+    TenantRecord, Visibility, WebhookChange, WebhookId, WorkerId,
 };
 
 /// One act.
@@ -29,7 +29,7 @@ pub struct AuditEntry {
 /// An administrative act. Variants are only ever appended, because the encoding is positional.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Act {
-    /// A tenant was made or changed.
+    /// A tenant was made. Below level 17 this also stands for a change.
     TenantPut {
         /// The tenant's new weight.
         weight: u32,
@@ -130,7 +130,7 @@ pub enum Act {
         /// This covers every restore up to this time.
         through: Millis,
     },
-    /// Repeats a suspension after a restore. The trail gets a [`Self::TenantPut`] for it.
+    /// Repeats a suspension after a restore. The trail gets a [`Self::TenantChanged`] for it.
     TenantSuspended {
         /// The tenant.
         tenant: TenantId,
@@ -156,6 +156,13 @@ pub enum Act {
     WebhookDeleted {
         /// The webhook.
         webhook: WebhookId,
+    },
+    /// A tenant's settings were changed.
+    TenantChanged {
+        /// Its settings until then.
+        before: TenantRecord,
+        /// Its new settings.
+        after: TenantRecord,
     },
 }
 
@@ -232,7 +239,9 @@ impl Act {
     /// Returns the act's name.
     pub const fn name(&self) -> &'static str {
         match self {
-            Self::TenantPut { .. } | Self::TenantSuspended { .. } => "tenant_put",
+            Self::TenantPut { .. } | Self::TenantChanged { .. } | Self::TenantSuspended { .. } => {
+                "tenant_put"
+            }
             Self::KeyCreated { .. } => "key_created",
             Self::KeyRevoked { .. } => "key_revoked",
             Self::PluginShared { .. } => "plugin_shared",

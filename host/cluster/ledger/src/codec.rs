@@ -21,7 +21,7 @@ const STATE_MAGIC: [u8; 8] = *b"AURLEDGR";
 /// The version of the state's layout, written after the magic word. Each level has its own version,
 /// even if it appends no field. A new enum variant may appear anywhere in the state, so an older
 /// build must refuse the state by its version before it decodes the body.
-const STATE_VERSION: u16 = 23;
+const STATE_VERSION: u16 = 24;
 
 /// The difference between a state's version and its level.
 const VERSIONS_BEFORE_LEVELS: u16 = 7;
@@ -54,7 +54,7 @@ const fn lacking(version: u16) -> Option<&'static [u8]> {
         20 => Some(&[0; 6]),
         21 => Some(&[0; 4]),
         22 => Some(&[0; 1]),
-        STATE_VERSION => Some(&[]),
+        23 | STATE_VERSION => Some(&[]),
         _ => None,
     }
 }

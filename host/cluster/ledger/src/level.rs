@@ -10,7 +10,7 @@ use crate::{Act, ArchiveMark, PluginSettings, REVOCATION_LEVEL, State};
 /// inside a command, or a field of the state, or that changes what a command does. The first
 /// release has 2. A new cluster has 0 until all its members have told the leader their build's
 /// level.
-pub const LEVEL: u32 = 16;
+pub const LEVEL: u32 = 17;
 
 /// The level from which an operator can finish a restore.
 pub const RESTORE_LEVEL: u32 = 13;
@@ -25,6 +25,9 @@ pub const AUDITED_LEVEL: u32 = 15;
 
 /// The level from which a task and the bill say which proofs a GPU has made.
 pub const GPU_LEVEL: u32 = 16;
+
+/// The level from which the audit trail says which of a tenant's settings changed.
+pub(crate) const CHANGES_LEVEL: u32 = 17;
 
 // === impl ArchiveMark ===
 
@@ -59,6 +62,7 @@ impl Act {
             | Self::WebhookCreated { .. }
             | Self::WebhookChanged { .. }
             | Self::WebhookDeleted { .. } => AUDITED_LEVEL,
+            Self::TenantChanged { .. } => CHANGES_LEVEL,
         }
     }
 }

@@ -8,7 +8,7 @@ import { button, choice, doing, field, heading, save, table } from "../ui.js";
 // Acts on one page: the API's limit.
 const LIMIT = 200;
 
-// An entry has a tenant's new settings, and does not say which of them changed.
+// One act can change several of a tenant's settings. Its details name them.
 const titleOf = ({ act }) => (act === "tenant_put" ? "Tenant's settings saved" : words(act));
 
 const list = (acts) => table("Administrative acts", [

@@ -1,4 +1,4 @@
-// The tenant's webhooks and their deliveries.
+// Webhooks and their deliveries. An administrator sees every tenant's.
 
 import { create, get, post, Problem, remove } from "../api.js";
 import { h, put } from "../dom.js";
@@ -45,6 +45,7 @@ const make = (context, again) => dialog("New webhook", (close) => {
 
 const list = (webhooks, mayCreate) => table("Webhooks", [
   ["Webhook", (each) => link(h("code", {}, each.id), `webhooks/${each.id}`)],
+  ["Tenant", (each) => each.tenant ?? "–"],
   ["URL", (each) => [each.url, each.disabled_at && h("span", { class: "quiet" }, " disabled")], "wide"],
   ["Events", (each) => each.events.join(", ")],
   ["Waiting", (each) => number(each.pending), "right"],
@@ -62,7 +63,7 @@ export const show = async (context) => {
     place, mayCreate && h("div", { class: "buttons" }, button("New webhook", () => make(context, again), "main"))];
 };
 
-const deliveryList = (id, deliveries, context, again, told) => table("Deliveries", [
+const deliveryList = (id, deliveries, context, maySend, again, told) => table("Deliveries", [
   ["Task", (each) => link(short(each.task), `tasks/${each.task}`)],
   ["Event", (each) => each.event],
   ["State", (each) => badge(each.state)],
@@ -70,7 +71,7 @@ const deliveryList = (id, deliveries, context, again, told) => table("Deliveries
   ["Last attempt", (each) => [each.last_attempt_at ? when(each.last_attempt_at) : "–",
     each.last_failure && h("span", { class: "quiet" }, ` ${fault(each.last_failure, each.last_status)}`)]],
   ["Next", (each) => (each.next_attempt_at ? when(each.next_attempt_at) : "–")],
-  [unseen("Actions"), (each) => (each.state !== "pending" || each.attempts > 0) && mayChange(context) && button("Send again", (event) => doing(event.currentTarget, told, async () => {
+  [unseen("Actions"), (each) => (each.state !== "pending" || each.attempts > 0) && maySend && button("Send again", (event) => doing(event.currentTarget, told, async () => {
     await post(`webhooks/${id}/deliveries/${each.task}/replay`, undefined, context.signal);
     put(told, h("p", { role: "status" }, `The event of ${short(each.task)} is being sent again.`));
     await again();
@@ -86,14 +87,17 @@ export const one = async (context) => {
   const id = encodeURIComponent(context.parts[0]);
   const [head, log, told, answer, replayed] = Array.from({ length: 5 }, () => h("div", {}));
   let previousUntil;
+  // Only its own tenant may have a webhook send something, or get its secret.
+  let maySend = false;
   const read = () => Promise.all([get(`webhooks/${id}`, signal), get(`webhooks/${id}/deliveries`, signal)]);
   const { again } = await context.watch(REFRESH, [head, log], read, ([webhook, { deliveries, more }]) => {
     previousUntil = webhook.previous_secret_until;
-    put(head, facts(["URL", webhook.url], ["Events", webhook.events.join(", ")], ["Public inputs", webhook.public_inputs ? "in each event" : "not sent"],
+    maySend = mayChange(context) && (webhook.tenant ?? context.tenant) === context.tenant;
+    put(head, facts(["Tenant", webhook.tenant], ["URL", webhook.url], ["Events", webhook.events.join(", ")], ["Public inputs", webhook.public_inputs ? "in each event" : "not sent"],
       ["Created", when(webhook.created_at)], ["Waiting", number(webhook.pending)],
       ["Disabled", webhook.disabled_at && ["since ", when(webhook.disabled_at), ": the receiver answered 410 Gone. A delivered test event enables the webhook again."]],
       ["Missed", webhook.missed > 0 ? `${number(webhook.missed)}, because too many events were waiting` : "none"]));
-    put(log, deliveryList(id, deliveries, context, () => again(), replayed), more && h("p", { class: "quiet" }, "More events are waiting."));
+    put(log, deliveryList(id, deliveries, context, maySend, () => again(), replayed), more && h("p", { class: "quiet" }, "More events are waiting."));
   });
   const test = button("Send a test event", async () => {
     put(answer);
@@ -115,5 +119,5 @@ export const one = async (context) => {
   });
   const end = button("Delete", () => ask("Delete this webhook?", "It sends no more events, and waiting ones are dropped.", "Delete",
     async () => { await remove(`webhooks/${id}`, signal); context.go("webhooks"); }), "danger");
-  return [heading("Webhook"), head, mayChange(context) && h("div", { class: "buttons" }, test, rotate, end), told, answer, section("Deliveries", replayed, log)];
+  return [heading("Webhook"), head, mayChange(context) && h("div", { class: "buttons" }, maySend && [test, rotate], end), told, answer, section("Deliveries", replayed, log)];
 };

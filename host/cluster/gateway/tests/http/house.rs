@@ -1267,6 +1267,7 @@ impl Perform<CreateWebhook> for FakePlatform {
         let request = create.request;
         let webhook = Webhook {
             id: WEBHOOK.to_owned(),
+            tenant: None,
             url: request.url.clone(),
             events: request.events.clone(),
             public_inputs: request.public_inputs,

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Step, has_room, within};
+use crate::level::CHANGES_LEVEL;
 use crate::limits::{
     ACTOR_BYTES_MAX, KEY_KEPT_MS, KEYS_MAX, LABEL_BYTES_MAX, QUOTAS_DEFAULT, TENANTS_MAX,
     WEIGHT_MAX,
@@ -89,13 +90,19 @@ impl PutTenant {
         }
         let created = known.is_none();
         state.rescale_share(id, weight);
+        let act = match state.has_tenant(id) && state.level() >= CHANGES_LEVEL {
+            true => Act::TenantChanged {
+                before,
+                after: record,
+            },
+            false => Act::TenantPut {
+                weight,
+                quotas,
+                suspended,
+            },
+        };
         let facts = state.facts_mut();
         facts.tenants.insert(id.clone(), record);
-        let act = Act::TenantPut {
-            weight,
-            quotas,
-            suspended,
-        };
         facts.trail.add(self.now, &self.actor, id.clone(), act);
         Ok(Outcome::TenantPut { created })
     }

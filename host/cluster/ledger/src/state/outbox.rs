@@ -119,6 +119,11 @@ impl State {
             .unwrap_or_default()
     }
 
+    /// Returns all subscriptions, in the order of their ids.
+    pub fn webhooks(&self) -> impl Iterator<Item = &WebhookRecord> {
+        self.facts.outbox.webhooks.values()
+    }
+
     /// Returns a tenant's subscriptions, in the order of their ids.
     pub fn webhooks_of(&self, tenant: &TenantId) -> impl Iterator<Item = &WebhookRecord> {
         let ids = self.outbox.by_tenant.get(tenant).into_iter().flatten();

@@ -216,7 +216,7 @@ fn the_log_of_a_release_still_gives_its_snapshot() {
 fn the_state_is_encoded_in_the_format_of_the_clusters_level() {
     let mut ledger = Ledger::with_proof();
     for (level, version) in (0..=LEVEL).zip([
-        6_u16, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22,
+        6_u16, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24,
     ]) {
         let _ = ledger.apply(&RaiseLevel { level }.into());
         let bytes = ledger.state.encode().unwrap();
@@ -265,10 +265,10 @@ fn has_variants<T: DeserializeOwned>(by_level: [usize; LEVELS]) {
 #[test]
 fn the_number_of_enum_variants_is_pinned_for_each_level() {
     has_variants::<Command>([
-        34, 36, 36, 37, 38, 40, 41, 43, 44, 46, 49, 49, 50, 53, 57, 61, 61,
+        34, 36, 36, 37, 38, 40, 41, 43, 44, 46, 49, 49, 50, 53, 57, 61, 61, 61,
     ]);
     has_variants::<Act>([
-        12, 13, 13, 13, 13, 13, 13, 13, 13, 13, 14, 14, 15, 17, 17, 21, 21,
+        12, 13, 13, 13, 13, 13, 13, 13, 13, 13, 14, 14, 15, 17, 17, 21, 21, 22,
     ]);
     has_variants::<Completion>([3; LEVELS]);
     has_variants::<Expiry>([3; LEVELS]);
@@ -277,15 +277,15 @@ fn the_number_of_enum_variants_is_pinned_for_each_level() {
     has_variants::<Settlement>([2; LEVELS]);
     has_variants::<Stage>(std::array::from_fn(|level| if level < 16 { 8 } else { 9 }));
     has_variants::<Visibility>([3; LEVELS]);
-    has_variants::<WebhookChange>([0, 0, 0, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3]);
-    has_variants::<SharedService>([0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 2, 2, 2, 2, 2, 2]);
-    has_variants::<aureole_ledger::Naming>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3, 3, 3, 3, 3]);
-    has_variants::<aureole_ledger::Revoked>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 2, 2]);
+    has_variants::<WebhookChange>([0, 0, 0, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3]);
+    has_variants::<SharedService>([0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2]);
+    has_variants::<aureole_ledger::Naming>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3, 3, 3, 3, 3, 3]);
+    has_variants::<aureole_ledger::Revoked>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 2, 2, 2]);
     has_variants::<aureole_ledger::CertificateOrigin>([
-        0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3, 3, 3,
+        0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3, 3, 3, 3,
     ]);
     has_variants::<aureole_ledger::commands::AuditedChange>([
-        0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 4, 4,
+        0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 4, 4, 4,
     ]);
     // Bits of a webhook's set.
     has_variants::<EventKind>([3; LEVELS]);
@@ -358,12 +358,12 @@ fn a_foreign_or_damaged_state_is_refused() {
     foreign[0] ^= 1;
     assert!(matches!(decode(&foreign), StateError::Header { .. }));
     let mut newer = bytes.clone();
-    newer[9] = 24;
+    newer[9] = 25;
     assert_eq!(
         decode(&newer),
         StateError::Version {
-            found: 24,
-            known: 23
+            found: 25,
+            known: 24
         }
     );
     assert!(decode(&newer).is_newer());
@@ -372,7 +372,7 @@ fn a_foreign_or_damaged_state_is_refused() {
         decode(&newer),
         StateError::Version {
             found: 1,
-            known: 23
+            known: 24
         }
     );
     assert!(!decode(&newer).is_newer());

@@ -66,7 +66,10 @@ fn hooks() -> Vec<Operation> {
         Route::get(TAG, "listWebhooks", all)
             .performs(ListWebhooks)
             .rpc("/aureole.v1.Webhooks/ListWebhooks")
-            .says("Lists the tenant's webhooks", "")
+            .says(
+                "Lists the tenant's webhooks",
+                "An administrator gets every tenant's.",
+            )
             .answers::<WebhookList>(200, &[], "The webhooks.")
             .refuses(node_errors()),
         Route::get(TAG, "showWebhook", one)
