@@ -338,9 +338,12 @@ impl<F: Field> Context<'_, F> {
             };
         }
         let mut solver = self.solver(effort)?;
-        // An impossible input has a conflict somewhere. Its other numbers still count.
-        for held in holders.certain(&survey.numbers, own) {
-            solver.hold(&[held])?;
+        let certain = holders.certain(&survey.numbers, own);
+        if !solver.hold(&certain)? {
+            // An impossible input has a conflict somewhere. Its other numbers still count.
+            for held in certain {
+                solver.hold(&[held])?;
+            }
         }
         let (mut sources, mut doubtful) = (BTreeSet::new(), BTreeSet::new());
         for class in BTreeSet::from_iter(
