@@ -7,13 +7,14 @@ use std::path::PathBuf;
 use clap::{ArgGroup, Subcommand};
 
 use crate::commands::plugin::{
-    build, check, encode, fuzz, inspect, key, layout, new, prove, publish, sign, test,
+    build, check, encode, fuzz, inspect, key, layout, new, prove, publish, sign, test, upgrade,
 };
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Plugin {
     New(new::New),
     Build(build::Build),
+    Upgrade(upgrade::Upgrade),
     Encode(encode::Encode),
     Check(check::Check),
     Test(test::Test),

@@ -21,6 +21,7 @@ mod sdk;
 pub(crate) mod sign;
 pub(crate) mod source;
 pub(crate) mod test;
+pub(crate) mod upgrade;
 
 use std::process::ExitCode;
 
@@ -34,6 +35,7 @@ pub(crate) async fn run(context: &Context, verb: Plugin) -> anyhow::Result<ExitC
     match verb {
         Plugin::New(options) => new::run(context, options)?,
         Plugin::Build(options) => build::run(context, &options).await?,
+        Plugin::Upgrade(options) => return upgrade::run(context, options).await,
         Plugin::Encode(options) => encode::run(context, &options)?,
         Plugin::Check(options) => return check::run(context, &options).await,
         Plugin::Test(options) => return test::run(context, &options).await,

@@ -81,6 +81,18 @@ pub(super) struct Findings {
     pin: Option<String>,
 }
 
+impl Check {
+    /// The check with a node's defaults.
+    pub(super) fn of(source: Source, pinned: Option<std::path::PathBuf>) -> Self {
+        Self {
+            source,
+            params: None,
+            k_max: K_MAX,
+            pin: PinOptions::comparing(pinned),
+        }
+    }
+}
+
 /// Checks and prints the list.
 pub(super) async fn run(context: &Context, options: &Check) -> anyhow::Result<ExitCode> {
     let pin = options.pin.read()?;

@@ -35,14 +35,16 @@ pub(super) fn find(given: &Path) -> anyhow::Result<PathBuf> {
     fs::canonicalize(checkout).with_context(|| format!("could not read {}", checkout.display()))
 }
 
-/// Puts the SDK into a crate that needs it and has none, or the one that the author names.
-pub(super) fn repair(folder: &Path, sdk: Option<&Path>) -> anyhow::Result<()> {
+/// Puts the SDK into a crate that needs it and has none, or the one that the author names. Says whether it did.
+pub(super) fn repair(folder: &Path, sdk: Option<&Path>) -> anyhow::Result<bool> {
     let text = manifest(folder)?;
-    if text.contains(PLACE) && (sdk.is_some() || !folder.join(PLACE).join(MARK).is_file()) {
+    let is_needed =
+        text.contains(PLACE) && (sdk.is_some() || !folder.join(PLACE).join(MARK).is_file());
+    if is_needed {
         let checkout = sdk.map(find).transpose()?;
         put(folder, checkout.as_deref())?;
     }
-    Ok(())
+    Ok(is_needed)
 }
 
 /// Puts the SDK into a plugin's folder, in place of an older link: links to the checkout's, else what this
@@ -69,7 +71,7 @@ pub(super) fn put(folder: &Path, checkout: Option<&Path>) -> anyhow::Result<()> 
     sdk::link(&place, checkout, &package(folder)?)
 }
 
-fn manifest(folder: &Path) -> anyhow::Result<String> {
+pub(super) fn manifest(folder: &Path) -> anyhow::Result<String> {
     fs::read_to_string(folder.join("Cargo.toml")).with_context(|| {
         format!(
             "{} is not a crate: could not read its Cargo.toml",

@@ -44,6 +44,11 @@ pub(super) enum Outcome {
 // === impl PinOptions ===
 
 impl PinOptions {
+    pub(super) fn comparing(pinned: Option<PathBuf>) -> Self {
+        let update_pin = false;
+        Self { pinned, update_pin }
+    }
+
     /// Reads the file, if one is named.
     pub(super) fn read(&self) -> anyhow::Result<Option<Pin>> {
         let Some(file) = self.pinned.clone() else {

@@ -8,7 +8,7 @@ use aureole_build::{Component, Error, Locked, Package, Workspace};
 use aureole_runtime::{Limits, ScanError, scan};
 use clap::Args;
 
-use super::checkout;
+use super::{checkout, upgrade};
 use crate::bundle::Chain;
 use crate::print;
 
@@ -79,8 +79,16 @@ pub(super) fn build(
     chain: Option<Chain>,
     locked: Locked,
 ) -> anyhow::Result<Built> {
+    let is_clone = checkout::repair(folder, sdk)?;
+    build_with_sdk(folder, chain, locked).inspect_err(|_| {
+        if let Some(advice) = upgrade::advice(folder, is_clone && locked == Locked::Yes) {
+            print::remark(format_args!("note: {advice}"));
+        }
+    })
+}
+
+fn build_with_sdk(folder: &Path, chain: Option<Chain>, locked: Locked) -> anyhow::Result<Built> {
     let shown = folder.display();
-    checkout::repair(folder, sdk)?;
     let mut workspace = Workspace::open(folder)?;
     if let Some(target_dir) = std::env::var_os("CARGO_TARGET_DIR") {
         let target_dir = std::path::absolute(&target_dir)
