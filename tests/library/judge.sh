@@ -8,7 +8,7 @@ mkdir -p "${1:?name a folder to build in, and then a step}"
 work=$(cd "$1" && pwd)
 # shellcheck source=tests/library/workspaces.sh
 . "$root/tests/library/workspaces.sh"
-programs=(orchard-0.16 orchard-0.15 voting sha256 snark-verifier)
+programs=(orchard-0.17 orchard-0.15 voting sha256 snark-verifier)
 
 # build SIDE [--release]. voting-circuits asks for a newer Rust than it needs.
 build() {
@@ -59,7 +59,7 @@ table() {
 
 whole_workspaces() {
     stock_workspace small "${programs[@]}"
-    for crate in orchard-0.16 orchard-0.15 voting-circuits-0.14 halo2-base-0.5 halo2-ecc-0.5; do add_suite $crate; done
+    for crate in orchard-0.17 orchard-0.15 voting-circuits-0.14 halo2-base-0.5 halo2-ecc-0.5; do add_suite $crate; done
     # These two need a dependency from git, which the published crate does not name.
     tee suites/halo2-base-0.5/src/poseidon/hasher/tests/{compatibility,hasher}.rs </dev/null
     # The one size that its makers chose for their own CI.
@@ -189,7 +189,7 @@ step_suites() {
     build patched --release
     run patched snark-verifier
     for program in small snark-verifier; do run patched $program flat; done
-    for orchard in orchard-0-16 orchard-0-15; do
+    for orchard in orchard-0-17 orchard-0-15; do
         suite $orchard-builder
         suite $orchard-lib circuit::tests pczt::tests builder::tests
     done

@@ -110,6 +110,6 @@ time_modules() {
         cmp stock.proofs patched.proofs
     done
     printf '%s\n' '| call | seconds, with the patch / without | ratio |' '|---|---:|---:|'
-    table 'orchard 0.16' patched.log stock.log | sed -E 's/([^|]*[|]){2}$//' |
+    table 'orchard 0.17' patched.log stock.log | sed -E 's/([^|]*[|]){2}$//' |
         awk -F'[*]' '{ print } /: 2 actions [|]/ { warm = $3 } END { print "{\"bench\":\"wasm\",\"warm\":" warm "}" }'
 }

@@ -7,7 +7,7 @@ use aureole_base::Work;
 use aureole_circuits::Plan;
 use aureole_ir::{CheckedCircuit, Circuit, Limits, PublicInput, Witness};
 use aureole_merkle::Merkle;
-use aureole_peer_zakura::sha256;
+use aureole_peer_sha256 as sha256;
 use aureole_sdk::{K, native, record};
 use halo2_base::gates::circuit::CircuitBuilderStage;
 

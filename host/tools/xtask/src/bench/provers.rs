@@ -230,7 +230,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
          The first table has one proof on all cores, with its proving key in memory.\n\
          {} Our SIMD backend was {}.\n\n{all_cores}\n\
          ![Seconds for one proof of each circuit, by prover](../../docs/benchmarks.svg)\n\n\
-         - **Zakura** is `zakura-halo2-proofs` 2.2.0 with assembly and its precomputed tables. It has no KZG.\n\
+         - **Zakura** is `zakura-halo2-proofs` 5.0 with assembly and its precomputed tables. It has no KZG.\n\
          - **Upstream** is `halo2_proofs` 0.4.2 or, for KZG, `halo2-axiom` 0.5.3, both with assembly.\n\
          - All provers get the same recorded witness, and take turns, each in its own process. Upstream halo2 verifies their proofs.\n\
          - A time is the median of several runs, and ± says how far the farthest run is from it. A time without ± is one run. The speed-ups, the geometric mean and the ratios without AVX compare the fastest runs. Memory is the process's peak, with precomputed tables.\n\

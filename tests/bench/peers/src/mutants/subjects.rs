@@ -9,7 +9,7 @@ use aureole_axiom::Axiom;
 use aureole_base::Work;
 use aureole_ir::{Annotations, Circuit, PublicInput, Witness};
 use aureole_merkle::Merkle;
-use aureole_peer_zakura::sha256;
+use aureole_peer_sha256 as sha256;
 use aureole_sdk::{AnyPlugin, Fp, K, Over, Plugin as _, bn254::Fr, native, record};
 use halo2_base::gates::circuit::CircuitBuilderStage;
 use orchard::circuit::OrchardCircuitVersion;

@@ -1,7 +1,7 @@
 //! Proves a recorded circuit with Zakura's fork of halo2, at its best settings.
 //!
-//! The product's own code is compiled here against the fork: what rebuilds a circuit, what records one, and the
-//! circuit of the plugin `merkle`.
+//! The product's own code is compiled here against the fork: what rebuilds a circuit, and the circuit
+//! of the plugin `merkle`.
 #![allow(
     dead_code,
     unexpected_cfgs,
@@ -13,22 +13,10 @@
 extern crate self as aureole_poseidon;
 
 pub mod author;
-pub mod sha256;
 
 #[path = "../../../../../host/prove/ipa/src"]
 mod product {
     pub(crate) mod rebuild;
-}
-
-#[path = "../../../../../plugins/sdk/src"]
-#[allow(
-    unfulfilled_lint_expectations,
-    reason = "the SDK's public types are private here"
-)]
-mod sdk {
-    pub(crate) mod phases;
-    pub(crate) mod record;
-    pub(crate) mod wrapper;
 }
 
 #[path = "../../../../../plugins/merkle/src"]
@@ -53,21 +41,7 @@ use pasta_curves::{EqAffine, Fp};
 use crate::{
     merkle::{limits, tree},
     product::rebuild::{Description, FixedLayout, Job, Rebuilt, run},
-    sdk::{phases, wrapper},
 };
-
-/// What the SDK's recorder needs of the rest of the SDK.
-trait CircuitField: ff::PrimeField<Repr = [u8; 32]> + ff::FromUniformBytes<64> + Ord {
-    const FIELD: aureole_ir::Field = aureole_ir::Field::PallasBase;
-    const BACKEND: aureole_ir::Backend = aureole_ir::Backend::Halo2Ipa;
-}
-
-impl CircuitField for Fp {}
-
-enum K {
-    Auto,
-    Fixed(u32),
-}
 
 /// Public parameters, and a key once it is made.
 pub struct Zakura {

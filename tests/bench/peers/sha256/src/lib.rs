@@ -1,4 +1,23 @@
 //! SHA-256 by the gadget `Table16`. Stock `halo2_gadgets` has dropped it as unsound, so it only serves as a load.
+//!
+//! The SDK's recorder is compiled here against the fork that has the gadget.
+#![allow(
+    dead_code,
+    unexpected_cfgs,
+    unused_imports,
+    reason = "the product uses more of its code"
+)]
+
+#[path = "../../../../../plugins/sdk/src"]
+#[allow(
+    unfulfilled_lint_expectations,
+    reason = "the SDK's public types are private here"
+)]
+mod sdk {
+    pub(crate) mod phases;
+    pub(crate) mod record;
+    pub(crate) mod wrapper;
+}
 
 use halo2_gadgets::sha256::{BLOCK_SIZE, BlockWord, Sha256, Table16Chip, Table16Config};
 use halo2_proofs::{
@@ -7,7 +26,20 @@ use halo2_proofs::{
 };
 use pasta_curves::Fp;
 
-use crate::{K, sdk::record};
+use crate::sdk::{phases, record, wrapper};
+
+/// What the SDK's recorder needs of the rest of the SDK.
+trait CircuitField: ff::PrimeField<Repr = [u8; 32]> + ff::FromUniformBytes<64> + Ord {
+    const FIELD: aureole_ir::Field = aureole_ir::Field::PallasBase;
+    const BACKEND: aureole_ir::Backend = aureole_ir::Backend::Halo2Ipa;
+}
+
+impl CircuitField for Fp {}
+
+enum K {
+    Auto,
+    Fixed(u32),
+}
 
 /// The hash of so many blocks. 2^17 rows hold a few more than 55.
 struct Hash(usize);
