@@ -304,6 +304,7 @@ pub(crate) fn run(workspace: &Path) -> anyhow::Result<()> {
     breaches.extend(pages::check(workspace, &files));
     breaches.extend(versions::check(workspace, &files));
     breaches.extend(locks::check(workspace, &files));
+    breaches.extend(locks::check_patcher(workspace)?);
     breaches.extend(floors::check(workspace)?);
     breaches.extend(features::check(workspace)?);
     if breaches.is_empty() {
