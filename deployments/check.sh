@@ -73,7 +73,19 @@ image() {
     done
 }
 
+# postgres_on STORED: compose's start of PostgreSQL 19 on a volume of this version, with `echo` as the image's start.
+# shellcheck disable=SC2317  # `check` calls it.
+postgres_on() {
+    mkdir -p "$work/postgres"
+    ln -sf "$(type -P echo)" "$work/postgres/docker-entrypoint.sh"
+    printf %s "$1" > "$work/postgres/PG_VERSION"
+    PATH=$work/postgres:$PATH PGDATA=$work/postgres PG_MAJOR=19 sh compose/postgres.sh
+}
+
 compose() {
+    check "compose/postgres.sh: starts on an empty volume" postgres_on ""
+    check "compose/postgres.sh: starts on its own files" postgres_on 19
+    check "compose/postgres.sh: stops at an older version's files" refused postgres_on 17
     local command=(docker compose)
     docker compose version > /dev/null 2>&1 || { have docker-compose || return; command=(docker-compose); }
     check "compose/compose.yaml: config" "${command[@]}" -f compose/compose.yaml --profile '*' config --quiet

@@ -55,11 +55,11 @@ jobs:
           # The newest release is built from the history, for the story of a rolling restart.
           fetch-depth: 0
       # A cache for each suite would exceed GitHub's quota. Two suites save the dependencies that most others need.
-      - uses: Swatinem/rust-cache@779680da715d629ac1d338a641029a2f4372abb5 # v2.8.2
+      - uses: Swatinem/rust-cache@d1527c8f67ef9af357290475d4af4b0fab8f12e0 # v2.9.3
         with:
           shared-key: ${{ matrix.suite == 'clippy' && 'clippy' || 'core' }}
           save-if: ${{ github.ref == 'refs/heads/main' && (matrix.suite == 'core' || matrix.suite == 'clippy') }}
-      - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
+      - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
         with:
           node-version: 26
           package-manager-cache: false
@@ -73,7 +73,7 @@ jobs:
       - name: Let the cache read the files that root wrote
         run: sudo chown --recursive "$USER" target "$HOME/.cargo"
       # What a browser showed of the console, of a run that failed too.
-      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+      - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         if: ${{ !cancelled() }}
         with:
           name: console-${{ matrix.suite }}

@@ -138,7 +138,7 @@ services:
 
   # The archive of finished tasks. The cluster keeps working while it is down.
   postgres:
-    image: ${AUREOLE_POSTGRES_IMAGE:-postgres:17-bookworm}
+    image: ${AUREOLE_POSTGRES_IMAGE:-postgres:19-trixie}
     depends_on: *founded
     read_only: true
     user: "999:999"
@@ -150,12 +150,14 @@ services:
       POSTGRES_DB: aureole
       POSTGRES_PASSWORD_FILE: /run/archive/password
       POSTGRES_INITDB_ARGS: --auth-host=scram-sha-256
-      PGDATA: /var/lib/postgresql/data/pgdata
+      # The image's default has its version in the path, and so would be empty after each upgrade.
+      PGDATA: /var/lib/postgresql/pgdata
+    entrypoint: [/bin/sh, /postgres.sh]
     logging: *logging
     networks: [internal]
     restart: unless-stopped
     stop_grace_period: 60s
-    volumes: ["postgres:/var/lib/postgresql/data", "archive-secret:/run/archive:ro"]
+    volumes: ["./postgres.sh:/postgres.sh:ro", "postgres:/var/lib/postgresql", "archive-secret:/run/archive:ro"]
     healthcheck:
       test: [CMD, pg_isready, --username=aureole]
       interval: 5s
@@ -165,7 +167,7 @@ services:
 
   # The cache: all of it may be lost at any time, so it has no disk.
   redis:
-    image: ${AUREOLE_REDIS_IMAGE:-redis:7-bookworm}
+    image: ${AUREOLE_REDIS_IMAGE:-redis:8-trixie}
     depends_on: *founded
     read_only: true
     user: "999:999"
@@ -189,7 +191,7 @@ services:
 
   # Metrics and alerts of all processes, at http://127.0.0.1:9090.
   prometheus:
-    image: ${AUREOLE_PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}
+    image: ${AUREOLE_PROMETHEUS_IMAGE:-prom/prometheus:v3.16.0}
     profiles: [watch]
     read_only: true
     user: "65534:65534"
@@ -216,7 +218,7 @@ services:
 
   # The dashboards, at http://127.0.0.1:3000; the password of `admin` is drawn by `init`.
   grafana:
-    image: ${AUREOLE_GRAFANA_IMAGE:-grafana/grafana:12.1.0}
+    image: ${AUREOLE_GRAFANA_IMAGE:-grafana/grafana:13.2.0}
     profiles: [watch]
     depends_on: *founded
     read_only: true
@@ -249,7 +251,7 @@ services:
 
   # Takes spans over OTLP from all processes, in batches to Jaeger.
   collector:
-    image: &collector ${AUREOLE_COLLECTOR_IMAGE:-otel/opentelemetry-collector-contrib:0.131.0}
+    image: &collector ${AUREOLE_COLLECTOR_IMAGE:-otel/opentelemetry-collector-contrib:0.165.0}
     profiles: [watch]
     read_only: true
     user: "10001:10001"
@@ -263,7 +265,7 @@ services:
 
   # The newest traces, in memory, at http://127.0.0.1:16686.
   jaeger:
-    image: ${AUREOLE_JAEGER_IMAGE:-jaegertracing/jaeger:2.8.0}
+    image: ${AUREOLE_JAEGER_IMAGE:-jaegertracing/jaeger:2.23.0}
     profiles: [watch]
     read_only: true
     user: "10001:10001"
@@ -294,7 +296,7 @@ services:
       - ${AUREOLE_DOCKER_LOGS:-/var/lib/docker/containers}:/var/lib/docker/containers:ro
 
   loki:
-    image: ${AUREOLE_LOKI_IMAGE:-grafana/loki:3.5.3}
+    image: ${AUREOLE_LOKI_IMAGE:-grafana/loki:3.7.0}
     profiles: [logs]
     read_only: true
     user: "10001:10001"

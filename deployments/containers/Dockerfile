@@ -3,24 +3,25 @@
 #   docker build -f deployments/containers/Dockerfile -t aureole .
 #
 # builds the binary in the image's first stage. With `--build-arg BINARY=prebuilt` it takes one that
-# stands at target/release/aureole instead, which must fit the base's C library (Debian 12).
+# stands at target/release/aureole instead, which must fit the base's C library (Debian 13).
 # With `--target midnight` the image starts a proof server for Midnight; see docs/midnight.md.
 
 ARG BINARY=build
 
+# The release's packages take this binary too, so it is built on Debian 12, for an older C library.
 FROM rust:1.100-slim-bookworm AS build
 WORKDIR /src
 COPY . .
 RUN cargo build --locked --release --package aureole-cli \
     && strip --strip-debug -o /aureole target/release/aureole
 
-FROM debian:bookworm-slim AS prebuilt
+FROM debian:trixie-slim AS prebuilt
 COPY target/release/aureole /aureole
 
 # hadolint ignore=DL3006
 FROM ${BINARY} AS binary
 
-FROM debian:bookworm-slim AS platform
+FROM debian:trixie-slim AS platform
 # Public CA certificates, to verify PostgreSQL, Redis and webhook receivers. And tini, for the entry point.
 # hadolint ignore=DL3008
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates tini && rm -rf /var/lib/apt/lists/*

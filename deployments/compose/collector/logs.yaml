@@ -1,7 +1,7 @@
 # The lines that docker keeps of this cluster's containers, to Loki. A line of a process of the platform is
 # one flat JSON object, whose fields become those of the record.
 receivers:
-  filelog:
+  file_log:
     include: ["/var/lib/docker/containers/*/*-json.log"]
     start_at: beginning
     operators:
@@ -17,9 +17,9 @@ processors:
   memory_limiter: {check_interval: 1s, limit_mib: 256}
   batch: {}
 exporters:
-  otlphttp:
+  otlp_http:
     endpoint: http://loki:3100/otlp
 service:
   telemetry: {metrics: {level: none}}
   pipelines:
-    logs: {receivers: [filelog], processors: [memory_limiter, batch], exporters: [otlphttp]}
+    logs: {receivers: [file_log], processors: [memory_limiter, batch], exporters: [otlp_http]}

@@ -1,5 +1,5 @@
 # Stands in for the image of Prometheus where no registry is reached: Debian's package, the same user.
-FROM debian:bookworm-slim
+FROM debian:trixie-slim
 # hadolint ignore=DL3008
 RUN apt-get update && apt-get install --yes --no-install-recommends prometheus wget \
     && rm -rf /var/lib/apt/lists/* \

@@ -97,8 +97,8 @@ cache:
 services:
   # Run PostgreSQL and Redis as part of the release, for trials. The two URLs above are then ignored.
   own: false
-  postgresImage: postgres:17-bookworm
-  redisImage: redis:7-bookworm
+  postgresImage: postgres:19-trixie
+  redisImage: redis:8-trixie
   storage: 5Gi
   # The network of PostgreSQL and Redis, which the pods may reach at the ports of the two addresses.
   network: 10.41.0.0/16

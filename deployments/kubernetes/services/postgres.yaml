@@ -41,7 +41,7 @@ spec:
               - matchExpressions: [{key: aureole-machines, operator: NotIn, values: [workers]}]
       containers:
         - name: postgres
-          image: postgres:17-bookworm
+          image: postgres:19-trixie
           imagePullPolicy: IfNotPresent
           env:
             - {name: POSTGRES_USER, value: aureole}

@@ -40,7 +40,7 @@ spec:
               - matchExpressions: [{key: aureole-machines, operator: NotIn, values: [workers]}]
       containers:
         - name: redis
-          image: redis:7-bookworm
+          image: redis:8-trixie
           imagePullPolicy: IfNotPresent
           command: [/bin/sh, -c]
           # The password goes by a file: the list of processes shows none.

@@ -10,7 +10,7 @@ use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
 
 /// The EVM; solc is added in the version that a contract needs.
-const PACKAGES: &str = "@ethereumjs/common@10.1.3 @ethereumjs/evm@10.1.3 @ethereumjs/util@10.1.3";
+const PACKAGES: &str = "@ethereumjs/common@10.2.0 @ethereumjs/evm@10.2.0 @ethereumjs/util@10.2.0";
 /// The program that runs contracts.
 const PROGRAM: &str = include_str!("evm.mjs");
 

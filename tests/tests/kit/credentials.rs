@@ -19,7 +19,7 @@ const REFUSALS: &str = r#"
 import { readFileSync } from "node:fs";
 import { Aureole } from "aureole";
 import { MerkleTree, poseidon } from "aureole/hashes";
-import { admit, issue, prove } from "./service.mjs";
+import { admit, issue, prove } from "./service.mts";
 
 const node = new Aureole();
 const ada = readFileSync("ada.json", "utf8");
@@ -135,7 +135,7 @@ fn the_page_builds_a_service_from_an_empty_folder_to_its_second_version() -> any
 
     author.write("refusals.mts", REFUSALS)?;
     assert_says(
-        &shell(&author, "npx tsx refusals.mts")?,
+        &shell(&author, "node refusals.mts")?,
         &[
             "another tree: expectation",
             "another limit: expectation",
@@ -146,7 +146,7 @@ fn the_page_builds_a_service_from_an_empty_folder_to_its_second_version() -> any
         ],
     );
 
-    let rollback = "aureole apply earlier.toml; npx tsx demo.mts ada.json bob.json eve.json";
+    let rollback = "aureole apply earlier.toml; node demo.mts ada.json bob.json eve.json";
     let eve = format!("eve.json admitted under {old_key}");
     assert_says(&shell(&author, rollback)?, &[&ada, &bob, &eve]);
     Ok(())

@@ -7,7 +7,7 @@ use anyhow::Context as _;
 
 use crate::{shell, tidy, tools};
 
-const PYPI: [&str; 2] = ["ruff==0.17.8", "mypy==2.5.0"];
+const PYPI: [&str; 2] = ["ruff==0.17.9", "mypy==2.5.0"];
 
 /// The linters, then the packages whose types the scripts use.
 const NPM: [&str; 6] = [

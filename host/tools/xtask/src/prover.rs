@@ -95,7 +95,7 @@ fn shrink(workspace: &Path, files: &[PathBuf]) -> anyhow::Result<()> {
     const FEATURES: &str =
         "bulk-memory multivalue nontrapping-float-to-int reference-types simd threads";
     let binaryen = workspace.join("target/tools/binaryen");
-    tools::npm(&binaryen, &["binaryen@132.0.0"])?;
+    tools::npm(&binaryen, &["binaryen@134.0.0"])?;
     shell::run_all(files.iter().map(|file| {
         let mut shrink = Command::new(binaryen.join("node_modules/.bin/wasm-opt"));
         shrink.args(FEATURES.split(' ').map(|it| format!("--enable-{it}")));

@@ -13,16 +13,16 @@ use crate::shell;
 
 /// The npm packages that drive the browser, check accessibility and bundle the verifier.
 const BROWSER: [&str; 5] = [
-    "playwright-core@1.65.1",
-    "axe-core@4.14.1",
+    "playwright-core@1.66.1",
+    "axe-core@4.14.2",
     "esbuild@0.28.2",
     "vite@8.4.6",
-    "webpack@5.114.5",
+    "webpack@5.114.6",
 ];
 
 pub(crate) const SOLC: &str = "solc@0.8.39";
 pub(crate) const TYPESCRIPT: &str = "typescript@7.1.2";
-pub(crate) const VIEM: &str = "viem@2.58.13";
+pub(crate) const VIEM: &str = "viem@2.58.24";
 
 const FOUNDRY: [&str; 4] = [
     "@foundry-rs/forge@1.7.1",
@@ -34,7 +34,7 @@ const FOUNDRY: [&str; 4] = [
 const SCHEMATHESIS: [&str; 1] = ["schemathesis==4.32.5"];
 
 const GENERATOR: [&str; 4] = [
-    "openapi-generator-cli==7.26.0",
+    "openapi-generator-cli==7.29.0",
     "pydantic==2.14.4",
     "python-dateutil==4.0.0",
     "urllib3==2.8.1",

@@ -23,7 +23,7 @@ use crate::shell::{self, on_path};
 const GROUP: &str = "containers";
 
 /// What the Dockerfile builds on.
-const BASE: &str = "debian:bookworm-slim";
+const BASE: &str = "debian:trixie-slim";
 
 /// The image that is tried; no other has this name.
 const IMAGE: &str = "aureole-deploy-check";
@@ -37,11 +37,11 @@ const PULL_SECONDS: &str = "300";
 
 /// How compose names an image of a server, what it is unless told, and what stands in for it.
 const SERVERS: [(&str, &str, &str); 3] = [
-    ("AUREOLE_POSTGRES_IMAGE", "postgres:17-bookworm", "postgres"),
-    ("AUREOLE_REDIS_IMAGE", "redis:7-bookworm", "redis"),
+    ("AUREOLE_POSTGRES_IMAGE", "postgres:19-trixie", "postgres"),
+    ("AUREOLE_REDIS_IMAGE", "redis:8-trixie", "redis"),
     (
         "AUREOLE_PROMETHEUS_IMAGE",
-        "prom/prometheus:v3.5.0",
+        "prom/prometheus:v3.16.0",
         "prometheus",
     ),
 ];
@@ -272,7 +272,7 @@ impl Docker {
         shell::run(
             Command::new("mmdebstrap")
                 .args(["--quiet", "--variant=apt", "--include=ca-certificates,curl"])
-                .arg("bookworm")
+                .arg("trixie")
                 .arg(&tar),
         )?;
         shell::run(self.docker().arg("import").arg(&tar).arg(BASE))
