@@ -81,19 +81,17 @@ pub(super) fn advice(folder: &Path, is_locked_clone: bool) -> Option<String> {
     ))
 }
 
-/// A second upgrade leaves the first one's copy, because an author who repeats a failed one has the new SDK already.
+/// Each upgrade gets the next numbered folder, so that none deletes what an earlier one has kept.
 fn set_sdk_aside(folder: &Path) -> anyhow::Result<()> {
-    let (place, aside) = (folder.join(PLACE), folder.join(EARLIER_SDK));
+    let (place, kept) = (folder.join(PLACE), folder.join(EARLIER_SDK));
     if place.is_symlink() || !place.exists() {
         return Ok(());
     }
-    let moved = match aside.exists() {
-        true => fs::remove_dir_all(&place),
-        false => {
-            fs::create_dir_all(aside.with_file_name("")).and_then(|()| fs::rename(&place, &aside))
-        }
-    };
-    moved.with_context(|| format!("could not move {} away", place.display()))
+    let mut asides = (1..=u32::MAX).map(|number| kept.join(number.to_string()));
+    let aside = asides.find(|it| !it.exists()).unwrap_or_default();
+    fs::create_dir_all(&kept)
+        .and_then(|()| fs::rename(&place, aside))
+        .with_context(|| format!("could not move {} away", place.display()))
 }
 
 /// The crate's version of Rust and its SDK's, if the crate's is older. A channel such as `nightly` is the author's choice.
@@ -139,7 +137,7 @@ fn read(file: &Path) -> anyhow::Result<DocumentMut> {
 
 #[cfg(test)]
 mod tests {
-    //! Tests of the compiler's file. `tests/tests/kit` upgrades the crates of earlier releases.
+    //! Tests of the crate's files. `tests/tests/kit` upgrades the crates of earlier releases.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;
@@ -147,6 +145,20 @@ mod tests {
     fn pin(folder: &Path, channel: &str) {
         let text = format!("[toolchain]\nchannel = \"{channel}\"\ncomponents = [\"miri\"]\n");
         put(&folder.join(TOOLCHAIN), text.as_bytes()).unwrap();
+    }
+
+    #[test]
+    fn a_second_upgrade_keeps_both_earlier_sdks() {
+        let folder = tempfile::tempdir().unwrap();
+        let channels = [("1", "1.95.0"), ("2", "1.100.1")];
+        for (_, channel) in channels {
+            pin(&folder.path().join(PLACE), channel);
+            set_sdk_aside(folder.path()).unwrap();
+        }
+        for (number, channel) in channels {
+            let kept = folder.path().join(EARLIER_SDK).join(number).join(TOOLCHAIN);
+            assert!(fs::read_to_string(kept).unwrap().contains(channel));
+        }
     }
 
     #[test]
