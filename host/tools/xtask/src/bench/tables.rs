@@ -18,6 +18,10 @@ const MIDNIGHT_ROUNDS: u32 = 3;
 /// Requests over which a gateway's memory is measured, unless the caller says it.
 const VERIFY_REQUESTS: u32 = 100_000;
 
+/// The pages with the tables of the search and of circom's circuits.
+const SEARCH_PAGE: &str = "tests/bench/search.md";
+const CIRCOM_PAGE: &str = "tests/bench/circom.md";
+
 /// Where the program for large circuits is built.
 const LARGE_TARGET: &str = "target/large";
 
@@ -172,16 +176,14 @@ impl Table {
             Self::Calls { .. } => ("calls", page::PAGE, targets::CALLS),
             Self::Sandbox => ("sandbox", provers::PAGE, targets::SANDBOX),
             Self::Task => ("task", provers::PAGE, targets::TASK),
-            Self::Bugs { .. } => ("bugs", "docs/audit.md", targets::BUGS),
-            Self::Zkbugs { .. } => ("zkbugs", "docs/audit.md", targets::ZKBUGS),
-            Self::Mutants { .. } => ("mutants", "docs/audit.md", targets::MUTANTS),
+            Self::Bugs { .. } => ("bugs", SEARCH_PAGE, targets::BUGS),
+            Self::Zkbugs { .. } => ("zkbugs", SEARCH_PAGE, targets::ZKBUGS),
+            Self::Mutants { .. } => ("mutants", SEARCH_PAGE, targets::MUTANTS),
             Self::Release { .. } => ("release", page::TARGETS, targets::RELEASE),
-            Self::Circom { prime, .. } if prime == "bls12381" => (
-                "circom-bls12-381",
-                "docs/circom.md",
-                targets::CIRCOM_BLS12_381,
-            ),
-            Self::Circom { .. } => ("circom", "docs/circom.md", targets::CIRCOM),
+            Self::Circom { prime, .. } if prime == "bls12381" => {
+                ("circom-bls12-381", CIRCOM_PAGE, targets::CIRCOM_BLS12_381)
+            }
+            Self::Circom { .. } => ("circom", CIRCOM_PAGE, targets::CIRCOM),
             Self::Large { .. } => ("large", provers::PAGE, &[]),
         }
     }
