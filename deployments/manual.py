@@ -40,9 +40,9 @@ def unexplained() -> list[str]:
         runbook = f"docs/operating/symptoms.md#{name.lower()}"
         if f'runbook: "{runbook}"' not in alert or name.lower() not in marks:
             found.append(f"{name}: its annotation `runbook` or its row in the table is missing: {runbook}")
-    codes = dict(re.findall(r"^### `([a-z_.]+)`(.*?)(?=^##|\Z)", CODES.read_text(encoding="utf-8"), re.DOTALL | re.MULTILINE))
-    for code, text in codes.items():
-        if "operator" in text.partition("What to do:")[2] and f"`{code}`" not in rows:
+    codes = dict(re.findall(r"^\| `([a-z_.]+)` .*\| (.*) \|$", CODES.read_text(encoding="utf-8"), re.MULTILINE))
+    for code, advice in codes.items():
+        if "operator" in advice and f"`{code}`" not in rows:
             found.append(f"{code}: its advice is to ask the operator, and the table of symptoms lacks it")
     for page in SYMPTOMS.parent.glob("*.md"):
         for code in re.findall(r"`((?:node|task|circuit|quota)\.[a-z_]+)`", page.read_text(encoding="utf-8")):

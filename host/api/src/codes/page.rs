@@ -12,6 +12,8 @@ Codes are stable: a code keeps its meaning and its status in all later versions.
 This page is generated from `host/api/src/codes.rs`. A running node returns the same list as JSON at `GET /api/v1/errors`.
 ";
 
+const TABLE_HEAD: &str = "| code | status | what happened | what to do |\n|---|---|---|---|\n";
+
 /// Writes the page in Markdown.
 pub fn markdown() -> String {
     let mut page = String::from(HEAD);
@@ -20,11 +22,11 @@ pub fn markdown() -> String {
         let of = code.code.split('.').next().unwrap_or_default();
         if of != family {
             family = of;
-            let _infallible = write!(page, "\n## {family}\n");
+            let _infallible = write!(page, "\n## {family}\n\n{TABLE_HEAD}");
         }
-        let _infallible = write!(
+        let _infallible = writeln!(
             page,
-            "\n### `{}` ({})\n{}.\n\n{}\n\nWhat to do: {}\n",
+            "| `{}` | {} | **{}.** {} | {} |",
             code.code,
             code.status,
             capitalised(code.title),
