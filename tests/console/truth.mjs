@@ -99,9 +99,11 @@ const STORIES = {
     }
 
     for (const pid of workers) process.kill(pid, "SIGKILL");
-    await row(/gone last seen/).waitFor();
-    await page.reload();
-    await row(/gone last seen/).waitFor();
+    await row(/lost last seen/).waitFor();
+    // This tab has never seen the worker.
+    await open("1", "#/workers");
+    await row(/lost last seen/).waitFor();
+    await sees("1 lost in the last hour");
     const { id: task } = await api("POST", "tasks", { plugin: "range", input: { value: 30, lo: 1, hi: 100, blinding: "7" } });
     const first = await leaderSeenBy("1");
     const [overview, queued] = [await open(first, "#/"), await open(first, `#/tasks/${task}`)];

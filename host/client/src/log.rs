@@ -146,7 +146,7 @@ impl Client {
         answer.document()
     }
 
-    /// Lists the workers that are connected or in quarantine.
+    /// Lists the workers that are connected, lost or in quarantine.
     pub async fn workers(&self) -> Result<WorkerList, Error> {
         let segments = path(&["workers"]);
         self.http.get(&segments, &[], Duration::ZERO).await

@@ -731,7 +731,7 @@ export interface Overview {
   tenant_count: number;
   /** The tenants with the most unfinished tasks, largest first; at most 100. */
   tenants: TenantLoad[];
-  /** The workers that are connected or in quarantine, by name. */
+  /** The workers that are connected, lost or in quarantine, by name. */
   workers: WorkerInfo[];
 }
 
@@ -1487,7 +1487,7 @@ export interface WebhookTest {
   took_ms: number;
 }
 
-/** A worker that is connected or has delivered invalid proofs. */
+/** A worker that is connected, was lost in the last hour, or has delivered invalid proofs. */
 export interface WorkerInfo {
   /** The backends that it proves with, while it is connected. */
   backends?: string[];
@@ -1507,6 +1507,8 @@ export interface WorkerInfo {
   k_max?: number;
   /** The number of its running attempts. */
   leases: number;
+  /** When it vanished without draining. A new leader does not know that. */
+  lost_at?: string;
   /** The memory of its provers. */
   memory_bytes?: number;
   /** Its name. */

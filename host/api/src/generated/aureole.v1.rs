@@ -761,6 +761,9 @@ pub struct Worker {
     /// Its GPUs that have passed their test.
     #[prost(message, repeated, tag = "16")]
     pub gpus: ::prost::alloc::vec::Vec<Gpu>,
+    /// When it vanished without draining. A new leader does not know that.
+    #[prost(string, optional, tag = "17")]
+    pub lost_at: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// One GPU of a worker.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -955,7 +958,7 @@ pub mod cluster_client {
                 .insert(GrpcMethod::new("aureole.v1.Cluster", "GetOverview"));
             self.inner.unary(req, path, codec).await
         }
-        /// Lists the workers that are connected or in quarantine, by name.
+        /// Lists the workers that are connected, lost or in quarantine, by name.
         pub async fn list_workers(
             &mut self,
             request: impl tonic::IntoRequest<super::ListWorkersRequest>,

@@ -21,7 +21,7 @@ pub struct Overview {
     pub tenants: Vec<TenantLoad>,
     /// The number of tenants.
     pub tenant_count: u64,
-    /// The workers that are connected or in quarantine, by name.
+    /// The workers that are connected, lost or in quarantine, by name.
     pub workers: Vec<WorkerInfo>,
 }
 

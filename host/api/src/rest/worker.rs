@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Timestamp;
 
-/// A worker that is connected or has delivered invalid proofs.
+/// A worker that is connected, was lost in the last hour, or has delivered invalid proofs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct WorkerInfo {
@@ -52,6 +52,9 @@ pub struct WorkerInfo {
     /// Its GPUs that have passed their test.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gpus: Vec<Gpu>,
+    /// When it vanished without draining. A new leader does not know that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lost_at: Option<Timestamp>,
 }
 
 /// One GPU of a worker.

@@ -100,7 +100,7 @@ pub(crate) enum VerifyingKey {
 /// List workers, and lift a worker's quarantine.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Worker {
-    /// List the workers that are connected or in quarantine, and what each can do
+    /// List the workers that are connected, lost or in quarantine, and what each can do
     List,
     /// Give tasks again to a worker that is in quarantine or set aside
     Trust {

@@ -21,6 +21,7 @@ fn show(listed: &WorkerList) {
         let standing = match (&worker.quarantined_at, &worker.set_aside) {
             (Some(since), _) => format!("in quarantine since {since}"),
             (None, Some(code)) => format!("set aside after {code}"),
+            (None, None) if let Some(at) = &worker.lost_at => format!("lost at {at}"),
             (None, None) if !worker.joined => "away".to_owned(),
             (None, None) if worker.draining => "draining".to_owned(),
             (None, None) => "joined".to_owned(),

@@ -749,7 +749,7 @@ class Overview(Document):
     tenants: list[TenantLoad]
     """The tenants with the most unfinished tasks, largest first; at most 100."""
     workers: list[WorkerInfo]
-    """The workers that are connected or in quarantine, by name."""
+    """The workers that are connected, lost or in quarantine, by name."""
 
 
 class Plugin(Document):
@@ -1460,7 +1460,7 @@ class WebhookTest(Document):
 
 
 class WorkerInfo(Document):
-    """A worker that is connected or has delivered invalid proofs."""
+    """A worker that is connected, was lost in the last hour, or has delivered invalid proofs."""
 
     backends: list[str]
     """The backends that it proves with, while it is connected."""
@@ -1480,6 +1480,8 @@ class WorkerInfo(Document):
     """The largest k of a circuit that it accepts."""
     leases: int
     """The number of its running attempts."""
+    lost_at: str | None
+    """When it vanished without draining. A new leader does not know that."""
     memory_bytes: int | None
     """The memory of its provers."""
     name: str

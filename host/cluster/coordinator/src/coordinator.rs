@@ -294,6 +294,11 @@ impl Coordinator {
         workers
     }
 
+    /// Returns the workers that vanished from this leader within the last hour, each with the time of that.
+    pub fn lost_workers(&self) -> Vec<(WorkerId, Millis)> {
+        self.inner.hub.lost(self.now())
+    }
+
     /// Returns the log of accepted proofs on this member's disk.
     pub fn log(&self) -> &Arc<TileLog> {
         self.inner.consensus.proof_log()

@@ -16,8 +16,8 @@ use tonic::Status;
 
 use crate::failures::Failures;
 use crate::limits::{
-    ASSIGNMENTS_QUEUED_MAX, DUPLICATE_ID_SILENCE_MS, MISSED_MAX, MISSED_MS, STAGES_REMEMBERED_MAX,
-    WARM_CIRCUITS_MAX, WORKERS_MAX, WORKERS_REJOIN,
+    ASSIGNMENTS_QUEUED_MAX, DUPLICATE_ID_SILENCE_MS, LOST_LISTED_MS, MISSED_MAX, MISSED_MS,
+    STAGES_REMEMBERED_MAX, WARM_CIRCUITS_MAX, WORKERS_MAX, WORKERS_REJOIN,
 };
 
 /// An item of a worker's stream: an assignment or an error.
@@ -155,6 +155,11 @@ impl DepartedWorker {
     const fn may_return(&self, now: Millis) -> bool {
         now.saturating_sub(self.left_at) < MISSED_MS
     }
+
+    /// A worker that stops in order says first that it drains.
+    const fn is_lost(&self, now: Millis) -> bool {
+        !self.worker.draining && now.saturating_sub(self.left_at) < LOST_LISTED_MS
+    }
 }
 
 // === impl Inner ===
@@ -165,7 +170,8 @@ impl Inner {
         let Some(Session { worker, .. }) = self.sessions.remove(worker) else {
             return;
         };
-        self.missed.retain(|_, missed| missed.may_return(now));
+        self.missed
+            .retain(|_, missed| missed.may_return(now) || missed.is_lost(now));
         if self.missed.len() >= MISSED_MAX {
             let first = self.missed.values().min_by_key(|missed| missed.left_at);
             if let Some(first) = first.map(|missed| missed.worker.id.clone()) {
@@ -382,6 +388,17 @@ impl Hub {
                 gpus: worker.gpus.clone(),
                 set_aside: worker.failures.set_aside(),
             })
+            .collect()
+    }
+
+    /// Returns the workers that vanished without draining and have not returned, each with the time of that.
+    pub(crate) fn lost(&self, now: Millis) -> Vec<(WorkerId, Millis)> {
+        let inner = self.inner.lock();
+        let lost = inner
+            .missed
+            .iter()
+            .filter(|(_, missed)| missed.is_lost(now));
+        lost.map(|(id, missed)| (id.clone(), missed.left_at))
             .collect()
     }
 

@@ -18,6 +18,10 @@ pub(crate) const DUPLICATE_ID_SILENCE_MS: u64 = 3_000;
 /// How long the planner expects a disconnected worker to return. The ledger gives the reason.
 pub(crate) const MISSED_MS: u64 = aureole_ledger::limits::WORKER_RETURN_MS;
 
+/// How long a worker that vanished is listed, so that an operator who answers an alert still sees it.
+pub(crate) const LOST_LISTED_MS: u64 = 3_600_000;
+const _: () = assert!(LOST_LISTED_MS >= MISSED_MS);
+
 /// Disconnected workers that are remembered. All workers may restart at once.
 pub(crate) const MISSED_MAX: usize = WORKERS_MAX;
 

@@ -440,11 +440,12 @@ fn room(space: Space) -> Check {
 fn workers(desk: &Desk) -> Check {
     let coordinator = &desk.coordinator;
     let tasks = coordinator.read(|state| (state.queued_count(), state.running_count()));
-    workforce(&coordinator.workers(), tasks)
+    let lost = coordinator.lost_workers().len();
+    workforce(&coordinator.workers(), lost, tasks)
 }
 
 /// Counts the workers that get tasks: not those that are draining, set aside or in quarantine.
-fn workforce(workers: &[WorkerStatus], (queued, running): (u64, u64)) -> Check {
+fn workforce(workers: &[WorkerStatus], lost: usize, (queued, running): (u64, u64)) -> Check {
     let banned = |worker: &&WorkerStatus| worker.distrust.is_quarantined();
     let willing = workers.iter().filter(|worker| worker.takes_tasks()).count();
     let mut told = match willing {
@@ -458,6 +459,9 @@ fn workforce(workers: &[WorkerStatus], (queued, running): (u64, u64)) -> Check {
     let set_aside = workers.iter().filter(|it| it.set_aside.is_some()).count();
     if set_aside > 0 {
         told.push_str(&format!("; {set_aside} set aside"));
+    }
+    if lost > 0 {
+        told.push_str(&format!("; {lost} lost in the last hour"));
     }
     check(WORKERS, willing > 0, told)
 }

@@ -1,4 +1,4 @@
-//! Lists the joined and quarantined workers, and lifts quarantines.
+//! Lists the joined, lost and quarantined workers, and lifts quarantines.
 
 use std::collections::BTreeMap;
 
@@ -23,6 +23,11 @@ impl Handle<ListWorkers> for Desk {
             (worker, info)
         });
         let mut workers: BTreeMap<WorkerId, rest::WorkerInfo> = away.collect();
+        for (worker, lost_at) in self.coordinator.lost_workers() {
+            let trusted = info(&worker, TrustRecord::default());
+            let listed = workers.entry(worker).or_insert(trusted);
+            listed.lost_at = Some(rest::Timestamp::from_millis(lost_at));
+        }
         let joined = self.coordinator.workers();
         let leases: Vec<u64> = self.coordinator.read(|state| {
             let leases = joined.iter().map(|worker| state.leases_of(&worker.id));
@@ -105,5 +110,6 @@ fn info(worker: &WorkerId, distrust: TrustRecord) -> rest::WorkerInfo {
         version: None,
         set_aside: None,
         gpus: Vec::new(),
+        lost_at: None,
     }
 }

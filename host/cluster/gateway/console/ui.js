@@ -8,7 +8,7 @@ import { when } from "./format.js";
 const TONES = {
   done: "good", ready: "good", ok: "good", current: "good", joined: "good", satisfied: "good", valid: "good", delivered: "good", leader: "good",
   running: "busy", inspecting: "busy", preparing: "busy", queued: "wait", public: "wait", draining: "wait", superseded: "wait", pending: "wait", learner: "wait",
-  failed: "bad", rejected: "bad", revoked: "bad", quarantined: "bad", "set aside": "bad", failing: "bad", "not ready": "bad", "not answering": "bad", gone: "bad", "tenant suspended": "bad", suspended: "bad", invalid: "bad", dead: "bad",
+  failed: "bad", rejected: "bad", revoked: "bad", quarantined: "bad", "set aside": "bad", failing: "bad", "not ready": "bad", "not answering": "bad", lost: "bad", "tenant suspended": "bad", suspended: "bad", invalid: "bad", dead: "bad",
 };
 
 export const badge = (state) => h("span", { class: `badge ${TONES[state] ?? "plain"}` }, state);

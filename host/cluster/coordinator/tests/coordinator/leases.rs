@@ -292,6 +292,37 @@ async fn a_worker_that_left_gets_nothing() {
 }
 
 #[tokio::test]
+async fn a_worker_that_vanished_is_listed_for_an_hour_unless_it_drained_or_returned() {
+    let node = Node::ready().await;
+    let workers = [
+        node.join("drained").await,
+        node.join("killed").await,
+        node.join("returned").await,
+    ];
+    let worker_id = "drained".to_owned();
+    let drain = v1::DrainRequest { worker_id };
+    node.client().drain(drain).await.unwrap();
+    drop(workers);
+    let all_gone = async {
+        while !node.coordinator.workers().is_empty() {
+            tokio::task::yield_now().await;
+        }
+    };
+    tokio::time::timeout(PATIENCE, all_gone).await.unwrap();
+    let lost = || {
+        let lost = node.coordinator.lost_workers().into_iter();
+        Vec::from_iter(lost.map(|(worker, _)| worker.to_string()))
+    };
+    assert_eq!(lost(), ["killed", "returned"]);
+
+    node.clock.pass(Duration::from_mins(59));
+    let _returned = node.join("returned").await;
+    assert_eq!(lost(), ["killed"]);
+    node.clock.pass(Duration::from_mins(2));
+    assert_eq!(lost(), [""; 0]);
+}
+
+#[tokio::test]
 async fn a_wall_clock_set_under_the_leader_neither_ends_a_lease_nor_keeps_it() {
     let hours = 2 * 3_600_000;
     for set in [hours, -hours] {

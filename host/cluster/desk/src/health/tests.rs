@@ -121,12 +121,13 @@ fn workers_in_quarantine_or_about_to_leave_take_no_tasks() {
         worker(true, None),
         worker(false, Some(1)),
     );
-    let none = workforce(&[leaving.clone(), banned.clone()], (2, 0));
+    let none = workforce(&[leaving.clone(), banned.clone()], 0, (2, 0));
     assert!(!none.ok, "{none:?}");
     let told = none.detail.unwrap_or_default();
     assert!(told.ends_with("; 1 in quarantine"), "{told}");
-    let one = workforce(&[leaving, banned, well], (2, 1));
+    let one = workforce(&[leaving, banned, well], 2, (2, 1));
     let told = one.detail.unwrap_or_default();
+    assert!(told.ends_with("; 2 lost in the last hour"), "{told}");
     assert!(
         one.ok && told.starts_with("1 joined, 1 tasks running, 2 queued"),
         "{told}"

@@ -7,22 +7,9 @@ import { ask, badge, button, facts, heading, healthChecks, section, table } from
 
 const REFRESH = 3_000;
 
-// The node lists only connected and quarantined workers, so the tab remembers the others that it has seen.
-const GONE_KEPT = 3_600_000;
-const STORED = "aureole.workers";
-
-const withGone = (workers) => {
-  const seen = new Map(JSON.parse(sessionStorage.getItem(STORED) ?? "[]"));
-  for (const worker of workers) seen.set(worker.name, Date.now());
-  for (const [name, at] of seen) if (Date.now() - at > GONE_KEPT) seen.delete(name);
-  sessionStorage.setItem(STORED, JSON.stringify([...seen]));
-  const gone = [...seen].filter(([name]) => !workers.some((worker) => worker.name === name));
-  return [...workers, ...gone.map(([name, at]) => ({ name, seen_at: new Date(at).toISOString() }))];
-};
-
 const state = (worker) => {
-  if (worker.seen_at) return "gone";
   if (worker.quarantined_at) return "quarantined";
+  if (worker.lost_at) return "lost";
   if (worker.set_aside) return "set aside";
   if (!worker.joined) return "away";
   return worker.draining ? "draining" : "joined";
@@ -46,7 +33,7 @@ const coordinators = (cluster) => [
 
 const workerList = (workers, context, again) => table("All workers", [
   ["Name", (worker) => h("code", {}, worker.name)],
-  ["State", (worker) => [badge(state(worker)), worker.seen_at && [" last seen ", when(worker.seen_at)]]],
+  ["State", (worker) => [badge(state(worker)), worker.lost_at && [" last seen ", when(worker.lost_at)]]],
   ["Backends", (worker) => worker.backends?.join(", ") ?? "–"],
   ["Largest k", (worker) => number(worker.k_max), "right"],
   ["Slots", (worker) => number(worker.slots), "right"],
@@ -69,11 +56,7 @@ export const show = async (context) => {
     facts(["State", badge(found.ready ? "ready" : "not ready")], ["Node", found.node ? h("code", {}, found.node) : "a gateway"], ["Version", found.version]),
     healthChecks(found)));
   if (context.may("admin")) {
-    const read = async () => {
-      const overview = await get("admin/overview", signal);
-      return { cluster: overview.cluster, workers: withGone(overview.workers) };
-    };
-    const watched = await context.watch(REFRESH, [group, workers], read, (found) => {
+    const watched = await context.watch(REFRESH, [group, workers], () => get("admin/overview", signal), (found) => {
       put(group, coordinators(found.cluster));
       put(workers, workerList(found.workers, context, () => watched.again()));
     });

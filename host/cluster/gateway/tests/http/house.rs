@@ -1202,6 +1202,7 @@ fn worker(name: &str) -> WorkerInfo {
         memory_bytes: Some(1 << 30),
         version: Some("0.1.0".to_owned()),
         set_aside: None,
+        lost_at: None,
     }
 }
 

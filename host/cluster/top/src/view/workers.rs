@@ -47,6 +47,7 @@ fn state(worker: &WorkerInfo) -> (&'static str, Tone) {
     match (worker.quarantined_at, worker.joined, worker.draining) {
         (Some(_), ..) => ("quarantine", Tone::Bad),
         _ if worker.set_aside.is_some() => ("set aside", Tone::Bad),
+        _ if worker.lost_at.is_some() => ("lost", Tone::Bad),
         (None, false, _) => ("away", Tone::Bad),
         (None, true, true) => ("draining", Tone::Quiet),
         (None, true, false) => ("joined", Tone::Good),

@@ -149,7 +149,10 @@ fn workers() -> [Operation; 2] {
         Route::get(tag, "listWorkers", "/api/v1/workers")
             .performs(ListWorkers)
             .rpc("/aureole.v1.Cluster/ListWorkers")
-            .says("Lists the workers that are connected or in quarantine", "")
+            .says(
+                "Lists the workers that are connected, lost or in quarantine",
+                "",
+            )
             .answers::<WorkerList>(200, &[], "The workers.")
             .refuses(node_errors()),
         Route::delete(tag, "trustWorker", "/api/v1/workers/{worker}/quarantine")
