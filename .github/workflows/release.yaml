@@ -39,7 +39,9 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: cargo xtask release --check plugins verifier prover licences
+          # The suites' passes name earlier commits.
+          fetch-depth: 0
+      - run: cargo xtask release --check plugins verifier prover licences suites
 
   security:
     name: Audit

@@ -9,7 +9,7 @@ use std::process::Command;
 use anyhow::ensure;
 
 use crate::modules::{self, Part};
-use crate::{package, shell};
+use crate::{package, shell, test};
 
 /// The folder of the packages.
 const FOLDER: &str = "target/dist";
@@ -48,6 +48,8 @@ enum Step {
     Gpu,
     /// Renew the licences that the image and the pages /verify and /prove carry
     Licences,
+    /// Fail unless every suite has passed since the last change of its files
+    Suites,
     /// Pack the crates
     Crates,
     /// Pack the npm packages
@@ -94,6 +96,10 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         let fresh = tempfile::tempdir()?;
         let files = package::licences::write(workspace, fresh.path())?;
         renew(workspace, fresh.path(), files, options.check)?;
+    }
+    // A renewed module is a change too.
+    if wants(Step::Suites) {
+        test::passes::require_all(workspace)?;
     }
 
     let out = workspace.join(FOLDER);

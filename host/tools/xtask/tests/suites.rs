@@ -12,16 +12,19 @@ computing = ["computes"]
 [main]
 about = "the first"
 gate = true
+covers = ["."]
 tests = ["waits first"]
 
 [core]
 about = "the rest"
 gate = true
+covers = ["."]
 commands = ["echo test command; test $FAIL != command"]
 finally = ["echo test last; test $FAIL != last"]
 
 [slow]
 about = "the slow ones"
+covers = ["tests/computes.rs"]
 tests = ["computes"]
 "#;
 
@@ -52,6 +55,7 @@ impl Workspace {
             ("tests/waits.rs", &(test("first") + &test("unlisted"))),
             ("tests/computes.rs", &test("slow")),
             ("tests/suites.toml", TABLE),
+            ("tests/passes.toml", ""),
         ] {
             workspace.write(file, text)?;
         }
@@ -69,6 +73,16 @@ impl Workspace {
         let path = self.0.path().join(file);
         fs::create_dir_all(path.with_file_name(""))?;
         Ok(fs::write(path, text)?)
+    }
+
+    fn commit(&self) -> anyhow::Result<()> {
+        let commit = "-c user.name=A -c user.email=a@example.org commit --no-gpg-sign -m Change";
+        for line in ["add --all", commit] {
+            let mut git = Command::new("git");
+            let output = git.args(line.split(' ')).current_dir(&self.0).output()?;
+            assert!(output.status.success(), "{output:?}");
+        }
+        Ok(())
     }
 
     fn run(&self, arguments: &[&str], failing: &str) -> anyhow::Result<Run> {
@@ -138,6 +152,42 @@ fn a_long_run_repeats_only_the_suites_that_have_not_passed_with_these_files() ->
     workspace
         .run(&["--all"], "first")?
         .is(false, all, "failed suites: main\n");
+    Ok(())
+}
+
+#[test]
+fn a_suite_runs_again_once_its_files_have_changed_since_its_recorded_pass() -> anyhow::Result<()> {
+    let (workspace, gate) = (Workspace::new()?, "command first last unit unlisted");
+    workspace
+        .run(&["--record"], "none")?
+        .is(false, "", "commit your changes first");
+    workspace.commit()?;
+    workspace.run(&["--stale", "--within=60"], "none")?.is(
+        true,
+        "",
+        "had no time: main, core, slow",
+    );
+    workspace.run(&["--all", "--record"], "none")?.is(
+        true,
+        "command first last slow unit unlisted",
+        "PASSED",
+    );
+    workspace.commit()?;
+
+    workspace.write("README.md", "new")?;
+    workspace
+        .run(&["--stale"], "none")?
+        .is(true, gate, "PASSED");
+    workspace.write("tests/computes.rs", &test("changed"))?;
+    workspace.run(&["--gate"], "none")?.is(true, gate, "PASSED");
+    workspace
+        .run(&["--stale", "--within=0"], "none")?
+        .is(true, "", "had no time: slow");
+    workspace.run(&["--stale", "--within=60"], "changed")?.is(
+        false,
+        "changed",
+        "failed suites: slow",
+    );
     Ok(())
 }
 

@@ -68,7 +68,9 @@ impl Record {
 /// Covers the files that git has or would add, and our variables, which can replace the program under test.
 fn digest(workspace: &Path) -> anyhow::Result<String> {
     let mut files = BTreeMap::new();
-    for name in tidy::tracked(workspace)? {
+    let mut names = tidy::tracked(workspace)?;
+    names.retain(|name| name != super::passes::FILE);
+    for name in names {
         let path = workspace.join(&name);
         if let Ok(metadata) = path.symlink_metadata() {
             let content = fs::read(&path).ok().map(Sha256::digest);

@@ -28,6 +28,8 @@ pub(super) struct Table {
     pub(super) waiting: Vec<String>,
     pub(super) computing: Vec<String>,
     pub(super) quick: Vec<String>,
+    /// The paths that every suite covers.
+    pub(super) all_cover: Vec<String>,
     pub(super) targets: Vec<Target>,
 }
 
@@ -36,6 +38,8 @@ pub(super) struct Suite {
     pub(super) name: String,
     pub(super) about: String,
     pub(super) gate: bool,
+    /// The files and folders whose change calls for a new run.
+    pub(super) covers: Vec<String>,
     /// An index of [`PLUGINS`].
     pub(super) plugins: Option<usize>,
     /// Cargo's arguments beside those of the demo.
@@ -62,10 +66,18 @@ impl Table {
     /// Also checks all that needs no compiled test.
     pub(super) fn read(workspace: &Path) -> anyhow::Result<Self> {
         let text = std::fs::read_to_string(workspace.join(FILE)).context(FILE)?;
-        Self::parse(&text, programs::targets(workspace)?).context(FILE)
+        let table = Self::parse(&text, programs::targets(workspace)?).context(FILE)?;
+        let covered = table.suites.iter().flat_map(|suite| &suite.covers);
+        for path in covered.chain(&table.all_cover) {
+            ensure!(
+                workspace.join(path).exists(),
+                "{FILE}: a suite covers `{path}`, which does not exist: correct or remove it"
+            );
+        }
+        Ok(table)
     }
 
-    fn parse(text: &str, targets: Vec<Target>) -> anyhow::Result<Self> {
+    pub(super) fn parse(text: &str, targets: Vec<Target>) -> anyhow::Result<Self> {
         let mut keys = text.parse::<DocumentMut>()?.into_table();
         let mut names = |key| take(&mut keys, key, owned);
         let mut table = Self {
@@ -73,6 +85,7 @@ impl Table {
             waiting: names("waiting")?,
             computing: names("computing")?,
             quick: names("quick")?,
+            all_cover: names("all-cover")?,
             targets,
         };
         for (name, item) in keys {
@@ -167,6 +180,7 @@ impl Suite {
                 .pop()
                 .context("`about` is missing")?,
             gate: gate.context("`gate` must be true or false")?,
+            covers: take(keys, "covers", owned)?,
             plugins: take(keys, "plugins", |set| {
                 PLUGINS.iter().position(|it| *it == set)
             })?
@@ -183,6 +197,7 @@ impl Suite {
         if let Some((key, _)) = keys.iter().next() {
             bail!("unknown key `{key}`");
         }
+        ensure!(!suite.covers.is_empty(), "`covers` is missing");
         Ok(suite)
     }
 
@@ -246,9 +261,9 @@ mod tests {
             flag: format!("--test={name}"),
             has_tests: true,
         });
-        let core = "[core]\nabout = ''\ngate = true\ntests = ['e2e kills::short']";
+        let core = "[core]\nabout = ''\ngate = true\ncovers = '.'\ntests = ['e2e kills::short']";
         Table::parse(
-            &format!("{core}\n[slow]\nabout = ''\n{slow}"),
+            &format!("{core}\n[slow]\nabout = ''\ncovers = '.'\n{slow}"),
             targets.into(),
         )
     }
