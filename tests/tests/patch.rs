@@ -21,12 +21,6 @@ fn an_unchanged_program_gets_our_prover_and_the_same_proof_by_the_patch() -> any
 }
 
 #[test]
-fn the_suites_of_others_pass_on_our_prover_and_its_memory_stays_flat() -> anyhow::Result<()> {
-    Need::Node.require()?;
-    judge("suites")
-}
-
-#[test]
 fn the_packages_give_stocks_proofs_also_on_arm_and_wasm() -> anyhow::Result<()> {
     Need::Arm.require()?;
     Need::Node.require()?;
@@ -38,4 +32,14 @@ fn the_patch_gives_upstreams_proofs_on_32_bit_arm_without_adx_and_on_a_phones_st
 -> anyhow::Result<()> {
     Need::Arm.require()?;
     judge("processors")
+}
+
+mod suite_downstream {
+    use super::*;
+
+    #[test]
+    fn the_suites_of_others_pass_on_our_prover_and_its_memory_stays_flat() -> anyhow::Result<()> {
+        Need::Node.require()?;
+        judge("suites")
+    }
 }

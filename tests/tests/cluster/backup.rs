@@ -146,95 +146,100 @@ pub(crate) async fn while_stopped(
     cluster.ready().await
 }
 
-#[tokio::test]
-async fn each_restore_gives_the_log_a_key_of_its_own_and_a_moved_member_does_not()
--> anyhow::Result<()> {
-    const RESTORE: &str = "rm -r data; cp -a copy data";
-    let layout = Layout {
-        workers: 1,
-        ..Layout::default()
-    };
-    rounds(layout, async |cluster, _| {
-        let all = cluster.coordinators();
-        prove(cluster, 1, "early").await?;
-        let first = log_key(cluster).await?;
-        for name in &all {
-            let checkpoint = cluster.server(name)?.data_dir().join("receipts/checkpoint");
-            eventually("a checkpoint", || async {
-                Ok(checkpoint.exists().then_some(()))
+mod suite_storage {
+    use super::*;
+
+    #[tokio::test]
+    async fn each_restore_gives_the_log_a_key_of_its_own_and_a_moved_member_does_not()
+    -> anyhow::Result<()> {
+        const RESTORE: &str = "rm -r data; cp -a copy data";
+        let layout = Layout {
+            workers: 1,
+            ..Layout::default()
+        };
+        rounds(layout, async |cluster, _| {
+            let all = cluster.coordinators();
+            prove(cluster, 1, "early").await?;
+            let first = log_key(cluster).await?;
+            for name in &all {
+                let checkpoint = cluster.server(name)?.data_dir().join("receipts/checkpoint");
+                eventually("a checkpoint", || async {
+                    Ok(checkpoint.exists().then_some(()))
+                })
+                .await?;
+            }
+            while_stopped(cluster, &all, "cp -a data copy").await?;
+            prove(cluster, 2, "late").await?;
+            ensure!(log_key(cluster).await? == first, "a backup changed the key");
+
+            let mut keys = vec![first.clone()];
+            for input in [3, 4] {
+                while_stopped(cluster, &all, RESTORE).await?;
+                prove(cluster, input, "new").await?;
+                let key = log_key(cluster).await?;
+                ensure!(!keys.contains(&key), "{key} signs a second history");
+                let (name, end) = (key.name(), format!("-from-{:08x}-at-1", first.id()));
+                ensure!(
+                    name.starts_with(first.name()) && name.ends_with(&end),
+                    "{name}"
+                );
+                for (line, holds) in [
+                    (format!("verify early --key {first}"), true),
+                    (format!("verify late --key {first}"), true),
+                    (format!("verify new --key {key}"), true),
+                    (format!("verify new --key {first}"), false),
+                    (format!("inclusion early --key {key}"), true),
+                    (format!("inclusion late --key {key}"), false),
+                ] {
+                    assert_eq!(receipts(cluster, &line).await?, holds, "{line}");
+                }
+                keys.push(key);
+            }
+
+            // One member moves to another disk while the others go on.
+            let moved = cluster.follower().await?;
+            let line = "mv data old; cp -a old data";
+            while_stopped(cluster, std::slice::from_ref(&moved), line).await?;
+            let birth = |folder: &str| {
+                fs::read(cluster.folder().join(&moved).join(folder).join("log.birth"))
+            };
+            eventually("the leader's word", || async {
+                Ok((birth("data")? != birth("old")?).then_some(()))
             })
             .await?;
-        }
-        while_stopped(cluster, &all, "cp -a data copy").await?;
-        prove(cluster, 2, "late").await?;
-        ensure!(log_key(cluster).await? == first, "a backup changed the key");
-
-        let mut keys = vec![first.clone()];
-        for input in [3, 4] {
-            while_stopped(cluster, &all, RESTORE).await?;
-            prove(cluster, input, "new").await?;
-            let key = log_key(cluster).await?;
-            ensure!(!keys.contains(&key), "{key} signs a second history");
-            let (name, end) = (key.name(), format!("-from-{:08x}-at-1", first.id()));
-            ensure!(
-                name.starts_with(first.name()) && name.ends_with(&end),
-                "{name}"
-            );
-            for (line, holds) in [
-                (format!("verify early --key {first}"), true),
-                (format!("verify late --key {first}"), true),
-                (format!("verify new --key {key}"), true),
-                (format!("verify new --key {first}"), false),
-                (format!("inclusion early --key {key}"), true),
-                (format!("inclusion late --key {key}"), false),
-            ] {
-                assert_eq!(receipts(cluster, &line).await?, holds, "{line}");
-            }
-            keys.push(key);
-        }
-
-        // One member moves to another disk while the others go on.
-        let moved = cluster.follower().await?;
-        let line = "mv data old; cp -a old data";
-        while_stopped(cluster, std::slice::from_ref(&moved), line).await?;
-        let birth =
-            |folder: &str| fs::read(cluster.folder().join(&moved).join(folder).join("log.birth"));
-        eventually("the leader's word", || async {
-            Ok((birth("data")? != birth("old")?).then_some(()))
+            cluster.hand_over(&moved).await?;
+            prove(cluster, 5, "new").await?;
+            assert_eq!(keys.last(), Some(&log_key(cluster).await?));
+            Ok(())
         })
-        .await?;
-        cluster.hand_over(&moved).await?;
-        prove(cluster, 5, "new").await?;
-        assert_eq!(keys.last(), Some(&log_key(cluster).await?));
-        Ok(())
-    })
-    .await
-}
+        .await
+    }
 
-#[test]
-fn restoring_a_backup_clears_its_clusters_cached_tasks() -> anyhow::Result<()> {
-    let redis = Redis::start()?;
-    let folder = tempfile::tempdir()?;
-    let path = |name: &str| folder.path().join(name).display().to_string();
-    for inner in ["coordinator-1/raft", "coordinator-1/depot"] {
-        fs::create_dir_all(path(inner))?;
+    #[test]
+    fn restoring_a_backup_clears_its_clusters_cached_tasks() -> anyhow::Result<()> {
+        let redis = Redis::start()?;
+        let folder = tempfile::tempdir()?;
+        let path = |name: &str| folder.path().join(name).display().to_string();
+        for inner in ["coordinator-1/raft", "coordinator-1/depot"] {
+            fs::create_dir_all(path(inner))?;
+        }
+        fs::write(path("coordinator-1/depot/lock"), "")?;
+        fs::write(
+            path("coordinator-1/node.toml"),
+            "[cache]\nprefix = \"ours\"\n",
+        )?;
+        script("backup.sh", &[path("backup"), path("coordinator-1")])?;
+        for key in ["ours:document:1", "ours:rate:1", "theirs:document:1"] {
+            redis.command(&["SET", key, "x"])?;
+        }
+        let arguments = [path("backup"), path("back")];
+        script_with("restore.sh", &arguments, &redis.url())?;
+        let there = |key| redis.command(&["EXISTS", key]);
+        ensure!(
+            there("ours:document:1")? == "0",
+            "it is shown for another minute"
+        );
+        ensure!(there("ours:rate:1")? == "1" && there("theirs:document:1")? == "1");
+        Ok(())
     }
-    fs::write(path("coordinator-1/depot/lock"), "")?;
-    fs::write(
-        path("coordinator-1/node.toml"),
-        "[cache]\nprefix = \"ours\"\n",
-    )?;
-    script("backup.sh", &[path("backup"), path("coordinator-1")])?;
-    for key in ["ours:document:1", "ours:rate:1", "theirs:document:1"] {
-        redis.command(&["SET", key, "x"])?;
-    }
-    let arguments = [path("backup"), path("back")];
-    script_with("restore.sh", &arguments, &redis.url())?;
-    let there = |key| redis.command(&["EXISTS", key]);
-    ensure!(
-        there("ours:document:1")? == "0",
-        "it is shown for another minute"
-    );
-    ensure!(there("ours:rate:1")? == "1" && there("theirs:document:1")? == "1");
-    Ok(())
 }

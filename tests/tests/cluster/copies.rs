@@ -137,52 +137,6 @@ async fn says(cluster: &Cluster, command: &[&str], words: &str) -> anyhow::Resul
 }
 
 #[tokio::test]
-async fn a_snapshot_and_its_original_keep_each_others_blobs_until_one_takes_over()
--> anyhow::Result<()> {
-    let cluster = &mut single(Store::Minio, String::new()).await?;
-    restart(cluster, SNAPSHOT).await?;
-    let originals = put_old(cluster, &prove(cluster, 2).await?.1)?;
-    restart(cluster, SWAP).await?;
-    says(cluster, &["gc"], "another copy").await?;
-    object(cluster, "GET", &originals)?;
-
-    let copys = put_old(cluster, &prove(cluster, 3).await?.1)?;
-    restart(cluster, SWAP).await?;
-    says(cluster, &["gc"], "another copy").await?;
-    object(cluster, "GET", &copys)?;
-
-    cluster.operate(&["move-blobs", "--take-over"]).await?;
-    cluster.minio()?.set_full(true)?;
-    says(cluster, &["gc"], "removed 1 blobs").await?;
-    ensure!(object(cluster, "GET", &copys).is_err());
-    object(cluster, "GET", &originals).map(drop)
-}
-
-#[tokio::test]
-async fn a_leader_answers_a_replaced_claim_and_a_collection_waits_for_such_an_answer()
--> anyhow::Result<()> {
-    let cluster = &mut single(Store::Minio, String::new()).await?;
-    let first = claim(cluster).await?;
-    object(cluster, "DELETE", &first)?;
-    ensure!(claim(cluster).await? != first);
-
-    let unused = put_old(cluster, b"the other copy still needs this")?;
-    object(cluster, "DELETE", &claim(cluster).await?)?;
-    let collection = Command::new(aureole_tests::binary()?)
-        .args(["cluster", "gc", "--config"])
-        .arg(cluster.server("c1")?.config())
-        .stdout(std::process::Stdio::piped())
-        .spawn()?;
-    // Two renewals later, the collection has long seen that it is alone.
-    object(cluster, "DELETE", &claim(cluster).await?)?;
-    claim(cluster).await?;
-    object(cluster, "PUT", "claims/7")?;
-    let said = String::from_utf8(collection.wait_with_output()?.stdout)?;
-    ensure!(said.contains("another copy"), "{said}");
-    object(cluster, "GET", &unused).map(drop)
-}
-
-#[tokio::test]
 async fn expired_marks_are_written_again_while_running_and_at_a_start() -> anyhow::Result<()> {
     let cluster = &mut single(Store::Minio, String::new()).await?;
     let (task, proof) = prove(cluster, 2).await?;
@@ -204,125 +158,177 @@ async fn expired_marks_are_written_again_while_running_and_at_a_start() -> anyho
     Ok(())
 }
 
-#[tokio::test]
-async fn a_copy_writes_to_the_originals_database_only_after_it_is_accepted() -> anyhow::Result<()> {
-    let postgres = Postgres::start()?;
-    let url = postgres.database()?;
-    let services = format!("[archive]\nurl = \"{url}\"\nledger_tasks = 0\n");
-    let cluster = &mut single(Store::Disks, services).await?;
-    let archived = async |count: &str| {
-        eventually("archived proofs", || async {
-            let found = postgres.query(&url, "SELECT count(*) FROM tasks WHERE kind = 'prove'")?;
-            Ok((found == count).then_some(()))
-        })
-        .await
-    };
-    let all =
-        "SELECT *, (SELECT count(*) FROM tasks), (SELECT count(*) FROM acts) FROM identity, claims";
-    restart(cluster, SNAPSHOT).await?;
-    prove(cluster, 2).await?;
-    archived("1").await?;
-    // First a plain copy that knows the newest claim, then the older snapshot.
-    for line in ["mv data original; cp -a original data", SWAP] {
-        let refusals = |cluster: &Cluster| {
-            let log = cluster.server("c1")?.log()?;
-            anyhow::Ok(log.matches("belongs to another copy").count())
+mod suite_storage {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_snapshot_and_its_original_keep_each_others_blobs_until_one_takes_over()
+    -> anyhow::Result<()> {
+        let cluster = &mut single(Store::Minio, String::new()).await?;
+        restart(cluster, SNAPSHOT).await?;
+        let originals = put_old(cluster, &prove(cluster, 2).await?.1)?;
+        restart(cluster, SWAP).await?;
+        says(cluster, &["gc"], "another copy").await?;
+        object(cluster, "GET", &originals)?;
+
+        let copys = put_old(cluster, &prove(cluster, 3).await?.1)?;
+        restart(cluster, SWAP).await?;
+        says(cluster, &["gc"], "another copy").await?;
+        object(cluster, "GET", &copys)?;
+
+        cluster.operate(&["move-blobs", "--take-over"]).await?;
+        cluster.minio()?.set_full(true)?;
+        says(cluster, &["gc"], "removed 1 blobs").await?;
+        ensure!(object(cluster, "GET", &copys).is_err());
+        object(cluster, "GET", &originals).map(drop)
+    }
+
+    #[tokio::test]
+    async fn a_leader_answers_a_replaced_claim_and_a_collection_waits_for_such_an_answer()
+    -> anyhow::Result<()> {
+        let cluster = &mut single(Store::Minio, String::new()).await?;
+        let first = claim(cluster).await?;
+        object(cluster, "DELETE", &first)?;
+        ensure!(claim(cluster).await? != first);
+
+        let unused = put_old(cluster, b"the other copy still needs this")?;
+        object(cluster, "DELETE", &claim(cluster).await?)?;
+        let collection = Command::new(aureole_tests::binary()?)
+            .args(["cluster", "gc", "--config"])
+            .arg(cluster.server("c1")?.config())
+            .stdout(std::process::Stdio::piped())
+            .spawn()?;
+        // Two renewals later, the collection has long seen that it is alone.
+        object(cluster, "DELETE", &claim(cluster).await?)?;
+        claim(cluster).await?;
+        object(cluster, "PUT", "claims/7")?;
+        let said = String::from_utf8(collection.wait_with_output()?.stdout)?;
+        ensure!(said.contains("another copy"), "{said}");
+        object(cluster, "GET", &unused).map(drop)
+    }
+
+    #[tokio::test]
+    async fn a_copy_writes_to_the_originals_database_only_after_it_is_accepted()
+    -> anyhow::Result<()> {
+        let postgres = Postgres::start()?;
+        let url = postgres.database()?;
+        let services = format!("[archive]\nurl = \"{url}\"\nledger_tasks = 0\n");
+        let cluster = &mut single(Store::Disks, services).await?;
+        let archived = async |count: &str| {
+            eventually("archived proofs", || async {
+                let found =
+                    postgres.query(&url, "SELECT count(*) FROM tasks WHERE kind = 'prove'")?;
+                Ok((found == count).then_some(()))
+            })
+            .await
         };
-        let refused = refusals(cluster)?;
-        restart(cluster, line).await?;
-        let before = postgres.query(&url, all)?;
-        prove(cluster, 3).await?;
-        eventually("a refused round", || async {
-            Ok((refusals(cluster)? > refused).then_some(()))
+        let all = "SELECT *, (SELECT count(*) FROM tasks), (SELECT count(*) FROM acts) FROM identity, claims";
+        restart(cluster, SNAPSHOT).await?;
+        prove(cluster, 2).await?;
+        archived("1").await?;
+        // First a plain copy that knows the newest claim, then the older snapshot.
+        for line in ["mv data original; cp -a original data", SWAP] {
+            let refusals = |cluster: &Cluster| {
+                let log = cluster.server("c1")?.log()?;
+                anyhow::Ok(log.matches("belongs to another copy").count())
+            };
+            let refused = refusals(cluster)?;
+            restart(cluster, line).await?;
+            let before = postgres.query(&url, all)?;
+            prove(cluster, 3).await?;
+            eventually("a refused round", || async {
+                Ok((refusals(cluster)? > refused).then_some(()))
+            })
+            .await?;
+            assert_eq!(postgres.query(&url, all)?, before);
+        }
+        postgres.query(&url, "UPDATE claims SET written = now()")?;
+        let refused = cluster.operate(&["archive", "--accept"]).await;
+        ensure!(format!("{refused:?}").contains("is in use"), "{refused:?}");
+        postgres.query(
+            &url,
+            "UPDATE claims SET written = now() - interval '1 minute'",
+        )?;
+        cluster.operate(&["archive", "--accept"]).await?;
+        archived("2").await?;
+        restart(cluster, "rm -r data; mv original data").await?;
+        says(cluster, &["archive"], "belongs to another copy").await
+    }
+
+    #[tokio::test]
+    async fn a_coordinator_with_other_settings_is_refused_by_their_names() -> anyhow::Result<()> {
+        let layout = Layout {
+            workers: 1,
+            store: Store::Minio,
+            ..Layout::default()
+        };
+        let cluster = &mut Cluster::start(layout).await?;
+        cluster.lose("c2")?;
+        cluster.remove("c2").await?;
+        let file = cluster.server("c2")?.config();
+        let right = fs::read_to_string(&file)?.replace("\"founders\"", "\"join\"");
+        let (no_store, _) = right.split_once("[depot.s3]").context("no store")?;
+        let address = right
+            .split("2 = \"")
+            .nth(1)
+            .and_then(|rest| rest.split('"').next());
+        let add = ["add", "2", address.context("no address")?];
+        fs::write(cluster.folder().join("cluster/secret"), [7; 32])?;
+        let others =
+            right.replace("coordinator-1/secret", "secret") + "[webhooks]\nenabled = true\n";
+        for (wrong, names) in [
+            (no_store, "in depot.s3.url:"),
+            (
+                &right.replace("/cluster\"", "/another\""),
+                "in depot.s3.url:",
+            ),
+            (&others, "in the file secret, webhooks.enabled:"),
+        ] {
+            fs::write(&file, wrong)?;
+            cluster.start_server("c2")?;
+            says(cluster, &add, names).await?;
+            cluster.lose("c2")?;
+        }
+        fs::write(&file, &right)?;
+        cluster.heal().await?;
+
+        // A member that got in without the store, as under an older leader.
+        let server = cluster.server_mut("c2")?;
+        server.kill()?;
+        fs::write(&file, no_store)?;
+        fs::remove_file(server.data_dir().join("blobs.moved"))?;
+        cluster.start_server("c2")?;
+        ensure!(!cluster.server_mut("c2")?.ended(PATIENCE)?.success());
+        ensure!(cluster.server("c2")?.log()?.contains("depot.s3 is not set"));
+        Ok(())
+    }
+
+    #[tokio::test]
+    async fn claims_do_not_pile_up_while_the_store_refuses_deletions() -> anyhow::Result<()> {
+        let cluster = &mut single(Store::Minio, String::new()).await?;
+        let (store, refuses) = (cluster.minio()?.endpoint(), Arc::new(AtomicBool::new(true)));
+        let relay = refusing_relay(&store, Arc::clone(&refuses))?;
+        let config = cluster.server("c1")?.config();
+        fs::write(
+            &config,
+            fs::read_to_string(&config)?.replace(&store, &relay),
+        )?;
+        restart(cluster, "true").await?;
+        eventually("a claim beside the earlier one", || async {
+            Ok((claims(cluster)?.len() >= 2).then_some(()))
         })
         .await?;
-        assert_eq!(postgres.query(&url, all)?, before);
+        let standing = claims(cluster)?;
+        // One renewal, and many checks of the claim.
+        tokio::time::sleep(Duration::from_secs(70)).await;
+        assert_eq!(claims(cluster)?, standing);
+
+        refuses.store(false, Ordering::SeqCst);
+        put_old(cluster, b"unused")?;
+        says(cluster, &["gc"], "removed 1 blobs").await?;
+        eventually("the earlier claims to go", || async {
+            Ok((claims(cluster)?.len() == 1).then_some(()))
+        })
+        .await
     }
-    postgres.query(&url, "UPDATE claims SET written = now()")?;
-    let refused = cluster.operate(&["archive", "--accept"]).await;
-    ensure!(format!("{refused:?}").contains("is in use"), "{refused:?}");
-    postgres.query(
-        &url,
-        "UPDATE claims SET written = now() - interval '1 minute'",
-    )?;
-    cluster.operate(&["archive", "--accept"]).await?;
-    archived("2").await?;
-    restart(cluster, "rm -r data; mv original data").await?;
-    says(cluster, &["archive"], "belongs to another copy").await
-}
-
-#[tokio::test]
-async fn a_coordinator_with_other_settings_is_refused_by_their_names() -> anyhow::Result<()> {
-    let layout = Layout {
-        workers: 1,
-        store: Store::Minio,
-        ..Layout::default()
-    };
-    let cluster = &mut Cluster::start(layout).await?;
-    cluster.lose("c2")?;
-    cluster.remove("c2").await?;
-    let file = cluster.server("c2")?.config();
-    let right = fs::read_to_string(&file)?.replace("\"founders\"", "\"join\"");
-    let (no_store, _) = right.split_once("[depot.s3]").context("no store")?;
-    let address = right
-        .split("2 = \"")
-        .nth(1)
-        .and_then(|rest| rest.split('"').next());
-    let add = ["add", "2", address.context("no address")?];
-    fs::write(cluster.folder().join("cluster/secret"), [7; 32])?;
-    let others = right.replace("coordinator-1/secret", "secret") + "[webhooks]\nenabled = true\n";
-    for (wrong, names) in [
-        (no_store, "in depot.s3.url:"),
-        (
-            &right.replace("/cluster\"", "/another\""),
-            "in depot.s3.url:",
-        ),
-        (&others, "in the file secret, webhooks.enabled:"),
-    ] {
-        fs::write(&file, wrong)?;
-        cluster.start_server("c2")?;
-        says(cluster, &add, names).await?;
-        cluster.lose("c2")?;
-    }
-    fs::write(&file, &right)?;
-    cluster.heal().await?;
-
-    // A member that got in without the store, as under an older leader.
-    let server = cluster.server_mut("c2")?;
-    server.kill()?;
-    fs::write(&file, no_store)?;
-    fs::remove_file(server.data_dir().join("blobs.moved"))?;
-    cluster.start_server("c2")?;
-    ensure!(!cluster.server_mut("c2")?.ended(PATIENCE)?.success());
-    ensure!(cluster.server("c2")?.log()?.contains("depot.s3 is not set"));
-    Ok(())
-}
-
-#[tokio::test]
-async fn claims_do_not_pile_up_while_the_store_refuses_deletions() -> anyhow::Result<()> {
-    let cluster = &mut single(Store::Minio, String::new()).await?;
-    let (store, refuses) = (cluster.minio()?.endpoint(), Arc::new(AtomicBool::new(true)));
-    let relay = refusing_relay(&store, Arc::clone(&refuses))?;
-    let config = cluster.server("c1")?.config();
-    fs::write(
-        &config,
-        fs::read_to_string(&config)?.replace(&store, &relay),
-    )?;
-    restart(cluster, "true").await?;
-    eventually("a claim beside the earlier one", || async {
-        Ok((claims(cluster)?.len() >= 2).then_some(()))
-    })
-    .await?;
-    let standing = claims(cluster)?;
-    // One renewal, and many checks of the claim.
-    tokio::time::sleep(Duration::from_secs(70)).await;
-    assert_eq!(claims(cluster)?, standing);
-
-    refuses.store(false, Ordering::SeqCst);
-    put_old(cluster, b"unused")?;
-    says(cluster, &["gc"], "removed 1 blobs").await?;
-    eventually("the earlier claims to go", || async {
-        Ok((claims(cluster)?.len() == 1).then_some(()))
-    })
-    .await
 }

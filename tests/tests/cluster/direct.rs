@@ -117,47 +117,51 @@ async fn retire(cluster: &mut Cluster, name: &str, files: usize) -> anyhow::Resu
     Ok(())
 }
 
-#[tokio::test]
-async fn a_new_worker_gets_the_leaders_parameters_and_a_key_that_two_workers_made()
--> anyhow::Result<()> {
-    let mut cluster = Cluster::start(layout(3)).await?;
-    cluster.upload(fixture("workload")?).await?;
-    for name in cluster.workers() {
-        cluster.server_mut(&name)?.stop(Duration::from_secs(30))?;
+mod suite_storage {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_new_worker_gets_the_leaders_parameters_and_a_key_that_two_workers_made()
+    -> anyhow::Result<()> {
+        let mut cluster = Cluster::start(layout(3)).await?;
+        cluster.upload(fixture("workload")?).await?;
+        for name in cluster.workers() {
+            cluster.server_mut(&name)?.stop(Duration::from_secs(30))?;
+        }
+        // Other parameters, which three workers claim to have made.
+        let forged = format!(
+            "{}/cluster/keys/{PARAMS}.{}",
+            Minio::BUCKET,
+            Digest::of(b"forged")
+        );
+        for maker in ["", "%2Ba", "%2Bb", "%2Bc"] {
+            cluster
+                .minio()?
+                .request("PUT", &format!("{forged}{maker}"), b"forged")?;
+        }
+
+        start_new(&mut cluster, "w1")?;
+        assert_eq!(prove_on(&mut cluster, "w1").await?, "");
+        retire(&mut cluster, "w1", 4).await?;
+
+        start_new(&mut cluster, "w2")?;
+        let fetched = prove_on(&mut cluster, "w2").await?;
+        ensure!(
+            fetched.contains(PARAMS) && !fetched.contains(".key"),
+            "{fetched}"
+        );
+        assert_eq!(made_after_fetch(&cluster, "w2")?, ["key"]);
+        retire(&mut cluster, "w2", 1).await?;
+
+        start_new(&mut cluster, "w3")?;
+        let fetched = prove_on(&mut cluster, "w3").await?;
+        ensure!(
+            fetched.contains(PARAMS) && fetched.contains(".key"),
+            "{fetched}"
+        );
+        assert_eq!(made_after_fetch(&cluster, "w3")?, [""; 0]);
+        let log = cluster.server("w3")?.log()?;
+        ensure!(!log.contains("stock"), "the key gave a bad proof: {log}");
+        Ok(())
     }
-    // Other parameters, which three workers claim to have made.
-    let forged = format!(
-        "{}/cluster/keys/{PARAMS}.{}",
-        Minio::BUCKET,
-        Digest::of(b"forged")
-    );
-    for maker in ["", "%2Ba", "%2Bb", "%2Bc"] {
-        cluster
-            .minio()?
-            .request("PUT", &format!("{forged}{maker}"), b"forged")?;
-    }
-
-    start_new(&mut cluster, "w1")?;
-    assert_eq!(prove_on(&mut cluster, "w1").await?, "");
-    retire(&mut cluster, "w1", 4).await?;
-
-    start_new(&mut cluster, "w2")?;
-    let fetched = prove_on(&mut cluster, "w2").await?;
-    ensure!(
-        fetched.contains(PARAMS) && !fetched.contains(".key"),
-        "{fetched}"
-    );
-    assert_eq!(made_after_fetch(&cluster, "w2")?, ["key"]);
-    retire(&mut cluster, "w2", 1).await?;
-
-    start_new(&mut cluster, "w3")?;
-    let fetched = prove_on(&mut cluster, "w3").await?;
-    ensure!(
-        fetched.contains(PARAMS) && fetched.contains(".key"),
-        "{fetched}"
-    );
-    assert_eq!(made_after_fetch(&cluster, "w3")?, [""; 0]);
-    let log = cluster.server("w3")?.log()?;
-    ensure!(!log.contains("stock"), "the key gave a bad proof: {log}");
-    Ok(())
 }

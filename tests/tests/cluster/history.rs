@@ -281,27 +281,31 @@ async fn the_history_moves_into_an_empty_postgres_database() -> anyhow::Result<(
     .await
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "builds the released program, unless AUREOLE_RELEASED names it"]
-async fn an_upgrade_goes_on_proving_and_keeps_every_proof() -> anyhow::Result<()> {
-    let layout = Layout {
-        program: Some(released_binary()?),
-        ..layout("")
-    };
-    rounds(layout, async |cluster, _| {
-        let mut proofs = prove(cluster, 1..4).await?;
-        for (name, input) in cluster.coordinators().into_iter().zip(4..) {
-            let server = cluster.server_mut(&name)?;
-            server.stop(END)?;
-            server.switch_to(None);
-            cluster.start_server(&name)?;
-            cluster.ready().await?;
-            cluster.hand_over("c1").await?;
-            proofs.extend(prove(cluster, input..=input).await?);
-        }
-        archived(cluster).await?;
-        let last = cluster.coordinators().pop().context("no coordinator")?;
-        serves(cluster, &last, &proofs).await
-    })
-    .await
+mod suite_upgrade {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "builds the released program, unless AUREOLE_RELEASED names it"]
+    async fn an_upgrade_goes_on_proving_and_keeps_every_proof() -> anyhow::Result<()> {
+        let layout = Layout {
+            program: Some(released_binary()?),
+            ..layout("")
+        };
+        rounds(layout, async |cluster, _| {
+            let mut proofs = prove(cluster, 1..4).await?;
+            for (name, input) in cluster.coordinators().into_iter().zip(4..) {
+                let server = cluster.server_mut(&name)?;
+                server.stop(END)?;
+                server.switch_to(None);
+                cluster.start_server(&name)?;
+                cluster.ready().await?;
+                cluster.hand_over("c1").await?;
+                proofs.extend(prove(cluster, input..=input).await?);
+            }
+            archived(cluster).await?;
+            let last = cluster.coordinators().pop().context("no coordinator")?;
+            serves(cluster, &last, &proofs).await
+        })
+        .await
+    }
 }

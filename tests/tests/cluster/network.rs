@@ -92,121 +92,127 @@ async fn a_minority_network_with_the_leader_in_it_refuses_and_the_majority_goes_
     .await
 }
 
-#[tokio::test]
-async fn a_minority_network_without_the_leader_refuses_and_the_majority_goes_on()
--> anyhow::Result<()> {
-    rounds(layout(), async |cluster, random| {
-        let traffic = clients(cluster, calm(u64::MAX), random);
-        traffic.goes_on(5).await?;
-        let follower = cluster.follower().await?;
-        let (alone, rest) = (cluster.host(&follower)?, others(cluster, &[&follower])?);
-        cluster.net()?.partition(&[&[alone], &rest])?;
-        traffic.goes_on(15).await?;
-        let task = traffic.some_task().context("nothing is acknowledged")?;
-        refuses(cluster, &follower, &task)?;
-        cluster.net()?.heal()?;
-        traffic.goes_on(5).await?;
-        let recorded = traffic.stop()?;
-        ends_well(cluster, &recorded).await
-    })
-    .await
-}
+mod suite_cluster {
+    use super::*;
 
-#[tokio::test]
-async fn a_network_of_five_goes_on_without_two_of_whom_one_led() -> anyhow::Result<()> {
-    let layout = Layout {
-        coordinators: 5,
-        ..layout()
-    };
-    rounds(layout, async |cluster, random| {
-        let traffic = clients(cluster, calm(u64::MAX), random);
-        traffic.goes_on(5).await?;
-        let leader = cluster.leader().await?;
-        let mut followers = cluster.coordinators().into_iter();
-        let follower = followers.find(|name| *name != leader);
-        let follower = follower.context("the leader is alone")?;
-        // Two who hear each other and are too few: a leader with one follower must not go on.
-        let minority = [cluster.host(&leader)?, cluster.host(&follower)?];
-        let majority = others(cluster, &[&leader, &follower])?;
-        cluster.net()?.partition(&[&minority, &majority])?;
-        let next = eventually("a leader among three", || async {
-            let now = cluster.leader().await?;
-            Ok((now != leader).then_some(now))
+    #[tokio::test]
+    async fn a_minority_network_without_the_leader_refuses_and_the_majority_goes_on()
+    -> anyhow::Result<()> {
+        rounds(layout(), async |cluster, random| {
+            let traffic = clients(cluster, calm(u64::MAX), random);
+            traffic.goes_on(5).await?;
+            let follower = cluster.follower().await?;
+            let (alone, rest) = (cluster.host(&follower)?, others(cluster, &[&follower])?);
+            cluster.net()?.partition(&[&[alone], &rest])?;
+            traffic.goes_on(15).await?;
+            let task = traffic.some_task().context("nothing is acknowledged")?;
+            refuses(cluster, &follower, &task)?;
+            cluster.net()?.heal()?;
+            traffic.goes_on(5).await?;
+            let recorded = traffic.stop()?;
+            ends_well(cluster, &recorded).await
         })
-        .await?;
-        assert_ne!(next, follower, "one of the minority leads");
-        traffic.goes_on(15).await?;
-        let task = traffic.some_task().context("nothing is acknowledged")?;
-        refuses(cluster, &leader, &task)?;
-        refuses(cluster, &follower, &task)?;
-        cluster.net()?.heal()?;
-        traffic.goes_on(5).await?;
-        let recorded = traffic.stop()?;
-        ends_well(cluster, &recorded).await
-    })
-    .await
-}
+        .await
+    }
 
-#[tokio::test]
-async fn a_slow_network_between_the_leader_and_a_follower_loses_nothing() -> anyhow::Result<()> {
-    rounds(layout(), async |cluster, random| {
-        let traffic = clients(cluster, calm(u64::MAX), random);
-        traffic.goes_on(5).await?;
-        let leader = cluster.leader().await?;
-        let mut followers = cluster.coordinators().into_iter();
-        let follower = followers.find(|name| *name != leader);
-        let follower = follower.context("the leader is alone")?;
-        let (one, other) = (cluster.host(&leader)?, cluster.host(&follower)?);
-        let (delay, jitter) = FAR;
-        cluster
-            .net()?
-            .delay(one, other, delay, jitter, random.fork())?;
-        traffic.goes_on(30).await?;
-        let held = cluster.net()?.held_back();
-        eprintln!("{held} frames between {leader} and {follower} came late");
-        assert!(held > 0, "no frame came late");
-        cluster.net()?.heal()?;
-        traffic.goes_on(5).await?;
-        let recorded = traffic.stop()?;
-        ends_well(cluster, &recorded).await
-    })
-    .await
-}
+    #[tokio::test]
+    async fn a_network_of_five_goes_on_without_two_of_whom_one_led() -> anyhow::Result<()> {
+        let layout = Layout {
+            coordinators: 5,
+            ..layout()
+        };
+        rounds(layout, async |cluster, random| {
+            let traffic = clients(cluster, calm(u64::MAX), random);
+            traffic.goes_on(5).await?;
+            let leader = cluster.leader().await?;
+            let mut followers = cluster.coordinators().into_iter();
+            let follower = followers.find(|name| *name != leader);
+            let follower = follower.context("the leader is alone")?;
+            // Two who hear each other and are too few: a leader with one follower must not go on.
+            let minority = [cluster.host(&leader)?, cluster.host(&follower)?];
+            let majority = others(cluster, &[&leader, &follower])?;
+            cluster.net()?.partition(&[&minority, &majority])?;
+            let next = eventually("a leader among three", || async {
+                let now = cluster.leader().await?;
+                Ok((now != leader).then_some(now))
+            })
+            .await?;
+            assert_ne!(next, follower, "one of the minority leads");
+            traffic.goes_on(15).await?;
+            let task = traffic.some_task().context("nothing is acknowledged")?;
+            refuses(cluster, &leader, &task)?;
+            refuses(cluster, &follower, &task)?;
+            cluster.net()?.heal()?;
+            traffic.goes_on(5).await?;
+            let recorded = traffic.stop()?;
+            ends_well(cluster, &recorded).await
+        })
+        .await
+    }
 
-#[tokio::test]
-async fn an_asymmetric_network_leaves_one_leader_that_a_majority_follows() -> anyhow::Result<()> {
-    rounds(layout(), async |cluster, random| {
-        let traffic = clients(cluster, calm(u64::MAX), random);
-        traffic.goes_on(5).await?;
-        let leader = cluster.leader().await?;
-        let from = cluster.host(&leader)?;
-        // What the leader sends reaches no member; what they send reaches it.
-        for name in cluster
-            .coordinators()
-            .into_iter()
-            .filter(|name| *name != leader)
-        {
-            let to = cluster.host(&name)?;
+    #[tokio::test]
+    async fn a_slow_network_between_the_leader_and_a_follower_loses_nothing() -> anyhow::Result<()>
+    {
+        rounds(layout(), async |cluster, random| {
+            let traffic = clients(cluster, calm(u64::MAX), random);
+            traffic.goes_on(5).await?;
+            let leader = cluster.leader().await?;
+            let mut followers = cluster.coordinators().into_iter();
+            let follower = followers.find(|name| *name != leader);
+            let follower = follower.context("the leader is alone")?;
+            let (one, other) = (cluster.host(&leader)?, cluster.host(&follower)?);
+            let (delay, jitter) = FAR;
+            cluster
+                .net()?
+                .delay(one, other, delay, jitter, random.fork())?;
+            traffic.goes_on(30).await?;
+            let held = cluster.net()?.held_back();
+            eprintln!("{held} frames between {leader} and {follower} came late");
+            assert!(held > 0, "no frame came late");
+            cluster.net()?.heal()?;
+            traffic.goes_on(5).await?;
+            let recorded = traffic.stop()?;
+            ends_well(cluster, &recorded).await
+        })
+        .await
+    }
+
+    #[tokio::test]
+    async fn an_asymmetric_network_leaves_one_leader_that_a_majority_follows() -> anyhow::Result<()>
+    {
+        rounds(layout(), async |cluster, random| {
+            let traffic = clients(cluster, calm(u64::MAX), random);
+            traffic.goes_on(5).await?;
+            let leader = cluster.leader().await?;
+            let from = cluster.host(&leader)?;
+            // What the leader sends reaches no member; what they send reaches it.
+            for name in cluster
+                .coordinators()
+                .into_iter()
+                .filter(|name| *name != leader)
+            {
+                let to = cluster.host(&name)?;
+                cluster.net()?.cut(from, to)?;
+            }
+            let other = eventually("another leader", || async {
+                let now = cluster.leader().await?;
+                Ok((now != leader).then_some(now))
+            })
+            .await?;
+            eprintln!("{leader} was heard no more, {other} leads");
+            traffic.goes_on(10).await?;
+            cluster.net()?.heal()?;
+            // Two members that do not see each other, and both see the third.
+            let leader = cluster.leader().await?;
+            let follower = cluster.follower().await?;
+            let (from, to) = (cluster.host(&leader)?, cluster.host(&follower)?);
             cluster.net()?.cut(from, to)?;
-        }
-        let other = eventually("another leader", || async {
-            let now = cluster.leader().await?;
-            Ok((now != leader).then_some(now))
+            cluster.net()?.cut(to, from)?;
+            traffic.goes_on(5).await?;
+            cluster.net()?.heal()?;
+            let recorded = traffic.stop()?;
+            ends_well(cluster, &recorded).await
         })
-        .await?;
-        eprintln!("{leader} was heard no more, {other} leads");
-        traffic.goes_on(10).await?;
-        cluster.net()?.heal()?;
-        // Two members that do not see each other, and both see the third.
-        let leader = cluster.leader().await?;
-        let follower = cluster.follower().await?;
-        let (from, to) = (cluster.host(&leader)?, cluster.host(&follower)?);
-        cluster.net()?.cut(from, to)?;
-        cluster.net()?.cut(to, from)?;
-        traffic.goes_on(5).await?;
-        cluster.net()?.heal()?;
-        let recorded = traffic.stop()?;
-        ends_well(cluster, &recorded).await
-    })
-    .await
+        .await
+    }
 }

@@ -86,82 +86,86 @@ async fn an_unreadable_vault_uses_up_no_attempt() -> anyhow::Result<()> {
     .await
 }
 
-#[tokio::test]
-async fn a_store_that_is_down_uses_up_no_attempt() -> anyhow::Result<()> {
-    rounds(layout(Store::Minio), async |cluster, _| {
-        let task = accept(cluster).await?;
-        cluster.minio()?.kill()?;
-        // Without the cache the attempts end at a read, which gives up sooner than a write.
-        for file in damage::files(&cluster.server("c1")?.data_dir().join("depot/blobs"))? {
-            fs::remove_file(file)?;
-        }
+mod suite_storage {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_store_that_is_down_uses_up_no_attempt() -> anyhow::Result<()> {
+        rounds(layout(Store::Minio), async |cluster, _| {
+            let task = accept(cluster).await?;
+            cluster.minio()?.kill()?;
+            // Without the cache the attempts end at a read, which gives up sooner than a write.
+            for file in damage::files(&cluster.server("c1")?.data_dir().join("depot/blobs"))? {
+                fs::remove_file(file)?;
+            }
+            cluster.start_server("w1")?;
+            waits(cluster, &task, "node.storage", "object store").await?;
+            cluster.minio()?.restart()?;
+            succeeds(cluster, &task).await
+        })
+        .await
+    }
+
+    #[tokio::test]
+    async fn a_full_disk_rejects_no_plugin_and_fails_no_proof() -> anyhow::Result<()> {
+        let layout = Layout {
+            slots: 2,
+            ..layout(Store::Disks)
+        };
+        rounds(layout, async |cluster, _| {
+            let proof = accept(cluster).await?;
+            let headers = [
+                ("content-type", "application/wasm"),
+                ("prefer", "respond-async"),
+            ];
+            let (url, path) = (cluster.url("c1")?, "/api/v1/plugins?wait=0s");
+            let upload = http::send(url, "POST", path, &headers, &plugin("range")?)?.json()?;
+            let inspection = upload["task"].as_str().context("no task")?;
+            restart(cluster, Some(1 << 60)).await?;
+            waits(cluster, inspection, "node.disk_full", "disk is full").await?;
+            restart(cluster, None).await?;
+            succeeds(cluster, inspection).await?;
+            succeeds(cluster, &proof).await
+        })
+        .await
+    }
+
+    #[tokio::test]
+    async fn a_task_whose_blobs_are_damaged_everywhere_fails_instead_of_waiting()
+    -> anyhow::Result<()> {
+        rounds(layout(Store::Disks), async |cluster, _| {
+            let task = accept(cluster).await?;
+            for file in damage::files(&cluster.server("c1")?.data_dir().join("depot/blobs"))? {
+                fs::write(file, "damaged")?;
+            }
+            fs::remove_dir_all(cluster.server("w1")?.data_dir().join("blobs"))?;
+            restart(cluster, None).await?;
+            let task = cluster
+                .client("c1")?
+                .wait_task(&task, PATIENCE, |_| {})
+                .await?;
+            let error = format!("{:?}", task.error);
+            ensure!(error.contains("node.data_lost"), "{task:?}");
+            Ok(())
+        })
+        .await
+    }
+
+    #[tokio::test]
+    async fn a_task_ends_while_the_archive_is_down() -> anyhow::Result<()> {
+        let postgres = Postgres::start()?;
+        let services = format!(
+            "[archive]\nurl = \"{}\"\nledger_tasks = 0\n",
+            postgres.database()?
+        );
+        let layout = Layout {
+            services,
+            ..layout(Store::Disks)
+        };
+        let mut cluster = Cluster::with_plugins(layout, &["preimage"]).await?;
+        let task = accept(&mut cluster).await?;
+        postgres.kill()?;
         cluster.start_server("w1")?;
-        waits(cluster, &task, "node.storage", "object store").await?;
-        cluster.minio()?.restart()?;
-        succeeds(cluster, &task).await
-    })
-    .await
-}
-
-#[tokio::test]
-async fn a_full_disk_rejects_no_plugin_and_fails_no_proof() -> anyhow::Result<()> {
-    let layout = Layout {
-        slots: 2,
-        ..layout(Store::Disks)
-    };
-    rounds(layout, async |cluster, _| {
-        let proof = accept(cluster).await?;
-        let headers = [
-            ("content-type", "application/wasm"),
-            ("prefer", "respond-async"),
-        ];
-        let (url, path) = (cluster.url("c1")?, "/api/v1/plugins?wait=0s");
-        let upload = http::send(url, "POST", path, &headers, &plugin("range")?)?.json()?;
-        let inspection = upload["task"].as_str().context("no task")?;
-        restart(cluster, Some(1 << 60)).await?;
-        waits(cluster, inspection, "node.disk_full", "disk is full").await?;
-        restart(cluster, None).await?;
-        succeeds(cluster, inspection).await?;
-        succeeds(cluster, &proof).await
-    })
-    .await
-}
-
-#[tokio::test]
-async fn a_task_whose_blobs_are_damaged_everywhere_fails_instead_of_waiting() -> anyhow::Result<()>
-{
-    rounds(layout(Store::Disks), async |cluster, _| {
-        let task = accept(cluster).await?;
-        for file in damage::files(&cluster.server("c1")?.data_dir().join("depot/blobs"))? {
-            fs::write(file, "damaged")?;
-        }
-        fs::remove_dir_all(cluster.server("w1")?.data_dir().join("blobs"))?;
-        restart(cluster, None).await?;
-        let task = cluster
-            .client("c1")?
-            .wait_task(&task, PATIENCE, |_| {})
-            .await?;
-        let error = format!("{:?}", task.error);
-        ensure!(error.contains("node.data_lost"), "{task:?}");
-        Ok(())
-    })
-    .await
-}
-
-#[tokio::test]
-async fn a_task_ends_while_the_archive_is_down() -> anyhow::Result<()> {
-    let postgres = Postgres::start()?;
-    let services = format!(
-        "[archive]\nurl = \"{}\"\nledger_tasks = 0\n",
-        postgres.database()?
-    );
-    let layout = Layout {
-        services,
-        ..layout(Store::Disks)
-    };
-    let mut cluster = Cluster::with_plugins(layout, &["preimage"]).await?;
-    let task = accept(&mut cluster).await?;
-    postgres.kill()?;
-    cluster.start_server("w1")?;
-    succeeds(&cluster, &task).await
+        succeeds(&cluster, &task).await
+    }
 }

@@ -278,28 +278,33 @@ async fn a_leader_that_a_members_gateway_cannot_reach_hands_over() -> anyhow::Re
     hands_over(&[Cut(&[OTHER], LEADER)], "cannot reach it").await
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_leaders_disk_does_not_count_for_a_member_whose_address_it_has() -> anyhow::Result<()> {
-    let slowed = cluster(Layout::default()).await?;
-    slowed.misdirect(FOLLOWER, Some(LEADER))?;
-    slowed.prove(LEADER).await?;
-    // The third member still votes and appends, but stores no input.
-    for store in ["vault", "depot"] {
-        std::fs::remove_dir_all(
-            slowed
-                .cluster
-                .server(OTHER)?
-                .data_dir()
-                .join(store)
-                .join("tmp"),
-        )?;
+mod suite_core {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn the_leaders_disk_does_not_count_for_a_member_whose_address_it_has()
+    -> anyhow::Result<()> {
+        let slowed = cluster(Layout::default()).await?;
+        slowed.misdirect(FOLLOWER, Some(LEADER))?;
+        slowed.prove(LEADER).await?;
+        // The third member still votes and appends, but stores no input.
+        for store in ["vault", "depot"] {
+            std::fs::remove_dir_all(
+                slowed
+                    .cluster
+                    .server(OTHER)?
+                    .data_dir()
+                    .join(store)
+                    .join("tmp"),
+            )?;
+        }
+        let refused = slowed
+            .submit_once(LEADER, 0)
+            .await
+            .expect_err("one disk of three");
+        let code = refused.problem().map(|it| it.code());
+        ensure!(code == Some("node.no_majority"), "{refused}");
+        slowed.misdirect(FOLLOWER, None)?;
+        slowed.prove(LEADER).await.map(drop)
     }
-    let refused = slowed
-        .submit_once(LEADER, 0)
-        .await
-        .expect_err("one disk of three");
-    let code = refused.problem().map(|it| it.code());
-    ensure!(code == Some("node.no_majority"), "{refused}");
-    slowed.misdirect(FOLLOWER, None)?;
-    slowed.prove(LEADER).await.map(drop)
 }

@@ -200,81 +200,6 @@ async fn ends_without_result(
     Ok(())
 }
 
-#[tokio::test]
-async fn a_task_that_lost_too_many_workers_is_parked_and_the_others_go_on() -> anyhow::Result<()> {
-    rounds(layout(), async |cluster, random| {
-        let client = cluster.client("c1")?;
-        let mut task = slow_proof(cluster).await?;
-        for loss in 1..=LOSSES {
-            let worker = holder(&task)?;
-            cluster.server_mut(&worker)?.kill()?;
-            cluster.start_server(&worker)?;
-            task = eventually("the next attempt, or the end", || async {
-                let now = client.task(&task.id, Duration::ZERO).await?;
-                let goes_on = now.state.is_final() || now.attempts.len() > loss;
-                Ok(goes_on.then_some(now))
-            })
-            .await?;
-        }
-        assert_eq!(task.state, TaskState::Failed, "{task:?}");
-        let why = task.error.context("nobody says why it failed")?;
-        assert!(why.is(codes::task::ATTEMPTS_EXHAUSTED), "{why:?}");
-        let seen = task.attempts.iter().filter(|one| one.problem.is_some());
-        assert_eq!(seen.count(), LOSSES, "{:?}", task.attempts);
-        let recorded = clients(cluster, calm(10), random).finish()?;
-        ends_well(cluster, &recorded).await
-    })
-    .await
-}
-
-#[tokio::test]
-async fn all_workers_may_be_down_while_tasks_are_accepted_and_later_finished() -> anyhow::Result<()>
-{
-    rounds(layout(), async |cluster, random| {
-        let traffic = clients(cluster, calm(u64::MAX), random);
-        traffic.goes_on(5).await?;
-        for worker in cluster.workers() {
-            cluster.server_mut(&worker)?.kill()?;
-        }
-        traffic.goes_on(15).await?;
-        let recorded = traffic.stop()?;
-        ends_well(cluster, &recorded).await
-    })
-    .await
-}
-
-#[tokio::test]
-async fn a_worker_that_stood_still_past_its_lease_is_refused_and_changes_nothing()
--> anyhow::Result<()> {
-    let (stale, finished) = (codes::task::STALE_ATTEMPT.code, codes::task::FINISHED.code);
-    rounds(layout(), async |cluster, random| {
-        let task = slow_proof(cluster).await?;
-        let worker = holder(&task)?;
-        let attempt = task.attempts.last().context("nobody has it")?.attempt;
-        cluster.server(&worker)?.pause()?;
-        let children = cluster.server(&worker)?.children()?;
-        assert!(cluster.server(&worker)?.is_paused()?);
-        leased_again(cluster, &task).await?;
-        lost(cluster, &task, attempt).await?;
-        // A worker that wakes up mostly hears that its lease is lost before it has its result to
-        // offer. Offered all the same, while another proves and after that, it is refused.
-        let refused = cluster.offer(&worker, &task.id, attempt).await?;
-        let refused = refused.context("a stale result was taken")?;
-        assert!([stale, finished].contains(&refused.as_str()), "{refused}");
-        let before = done(cluster, &task).await?;
-        let refused = cluster.offer(&worker, &task.id, attempt).await?;
-        assert_eq!(refused.as_deref(), Some(finished));
-        cluster.server(&worker)?.resume()?;
-        assert!(!children.is_empty(), "nothing proved");
-        ends_without_result(cluster, &worker, &task, attempt).await?;
-        let recorded = clients(cluster, calm(10), random).finish()?;
-        let after = done(cluster, &task).await?;
-        assert_eq!(before.proof, after.proof, "a stale completion was accepted");
-        ends_well(cluster, &recorded).await
-    })
-    .await
-}
-
 /// Has both workers prove once, at the same time, and returns what the slower took.
 async fn usual_time(cluster: &Cluster, circuit: &str) -> anyhow::Result<Duration> {
     let client = cluster.client("c1")?;
@@ -294,51 +219,132 @@ async fn usual_time(cluster: &Cluster, circuit: &str) -> anyhow::Result<Duration
     Ok(longest)
 }
 
-#[tokio::test]
-async fn a_straggler_near_its_deadline_gets_a_second_attempt_and_one_result_counts()
--> anyhow::Result<()> {
-    let layout = Layout {
-        // The straggler keeps its lease: only the deadline calls for another attempt.
-        lease_ms: 600_000,
-        // What another cluster takes from the second attempt could be the time that it has.
-        alone: true,
-        slow_prover: true,
-        ..Layout::default()
-    };
-    rounds(layout, async |cluster, random| {
-        let circuit = workload(cluster, SHORTER_K).await?;
-        let usual = usual_time(cluster, &circuit).await?;
-        for wakes_in_time in [false, true] {
-            let deadline = SystemTime::UNIX_EPOCH.elapsed()? + usual * TIMES_GIVEN;
-            let deadline = Timestamp::from_millis(u64::try_from(deadline.as_millis())?);
-            let request = json!({"circuit": circuit, "input": {"start": 3}, "deadline": deadline});
-            let task = under_way(cluster, request).await?;
-            let straggler = holder(&task)?;
-            // Its prover goes on: it has the result as soon as it wakes up.
-            cluster.server(&straggler)?.pause()?;
-            let doubled = leased_again(cluster, &task).await?;
-            let mut attempts = doubled.attempts.iter();
-            assert!(attempts.all(|one| one.ended_at.is_none()), "{doubled:?}");
-            assert_ne!(holder(&doubled)?, straggler, "it is its own second");
-            if wakes_in_time {
-                cluster.server(&straggler)?.resume()?;
+mod suite_cluster {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_task_that_lost_too_many_workers_is_parked_and_the_others_go_on() -> anyhow::Result<()>
+    {
+        rounds(layout(), async |cluster, random| {
+            let client = cluster.client("c1")?;
+            let mut task = slow_proof(cluster).await?;
+            for loss in 1..=LOSSES {
+                let worker = holder(&task)?;
+                cluster.server_mut(&worker)?.kill()?;
+                cluster.start_server(&worker)?;
+                task = eventually("the next attempt, or the end", || async {
+                    let now = client.task(&task.id, Duration::ZERO).await?;
+                    let goes_on = now.state.is_final() || now.attempts.len() > loss;
+                    Ok(goes_on.then_some(now))
+                })
+                .await?;
             }
-            let first = done(cluster, &task).await?;
-            let lost = first.attempts.iter().find(|one| one.problem.is_some());
-            let lost = lost.context("nobody lost")?;
-            eprintln!(
-                "usually {usual:?}; {straggler} stood still, {} lost",
-                lost.worker
-            );
-            assert!(wakes_in_time || lost.worker == straggler, "{lost:?}");
-            cluster.server(&straggler)?.resume()?;
-            ends_without_result(cluster, &lost.worker, &task, lost.attempt).await?;
-            let refused = cluster.offer(&lost.worker, &task.id, lost.attempt).await?;
-            assert_eq!(refused.as_deref(), Some(codes::task::FINISHED.code));
-            assert_eq!(done(cluster, &task).await?.proof, first.proof);
-        }
-        let recorded = clients(cluster, calm(10), random).finish()?;
-        ends_well(cluster, &recorded).await
-    })
-    .await
+            assert_eq!(task.state, TaskState::Failed, "{task:?}");
+            let why = task.error.context("nobody says why it failed")?;
+            assert!(why.is(codes::task::ATTEMPTS_EXHAUSTED), "{why:?}");
+            let seen = task.attempts.iter().filter(|one| one.problem.is_some());
+            assert_eq!(seen.count(), LOSSES, "{:?}", task.attempts);
+            let recorded = clients(cluster, calm(10), random).finish()?;
+            ends_well(cluster, &recorded).await
+        })
+        .await
+    }
+
+    #[tokio::test]
+    async fn all_workers_may_be_down_while_tasks_are_accepted_and_later_finished()
+    -> anyhow::Result<()> {
+        rounds(layout(), async |cluster, random| {
+            let traffic = clients(cluster, calm(u64::MAX), random);
+            traffic.goes_on(5).await?;
+            for worker in cluster.workers() {
+                cluster.server_mut(&worker)?.kill()?;
+            }
+            traffic.goes_on(15).await?;
+            let recorded = traffic.stop()?;
+            ends_well(cluster, &recorded).await
+        })
+        .await
+    }
+
+    #[tokio::test]
+    async fn a_worker_that_stood_still_past_its_lease_is_refused_and_changes_nothing()
+    -> anyhow::Result<()> {
+        let (stale, finished) = (codes::task::STALE_ATTEMPT.code, codes::task::FINISHED.code);
+        rounds(layout(), async |cluster, random| {
+            let task = slow_proof(cluster).await?;
+            let worker = holder(&task)?;
+            let attempt = task.attempts.last().context("nobody has it")?.attempt;
+            cluster.server(&worker)?.pause()?;
+            let children = cluster.server(&worker)?.children()?;
+            assert!(cluster.server(&worker)?.is_paused()?);
+            leased_again(cluster, &task).await?;
+            lost(cluster, &task, attempt).await?;
+            // A worker that wakes up mostly hears that its lease is lost before it has its result to
+            // offer. Offered all the same, while another proves and after that, it is refused.
+            let refused = cluster.offer(&worker, &task.id, attempt).await?;
+            let refused = refused.context("a stale result was taken")?;
+            assert!([stale, finished].contains(&refused.as_str()), "{refused}");
+            let before = done(cluster, &task).await?;
+            let refused = cluster.offer(&worker, &task.id, attempt).await?;
+            assert_eq!(refused.as_deref(), Some(finished));
+            cluster.server(&worker)?.resume()?;
+            assert!(!children.is_empty(), "nothing proved");
+            ends_without_result(cluster, &worker, &task, attempt).await?;
+            let recorded = clients(cluster, calm(10), random).finish()?;
+            let after = done(cluster, &task).await?;
+            assert_eq!(before.proof, after.proof, "a stale completion was accepted");
+            ends_well(cluster, &recorded).await
+        })
+        .await
+    }
+
+    #[tokio::test]
+    async fn a_straggler_near_its_deadline_gets_a_second_attempt_and_one_result_counts()
+    -> anyhow::Result<()> {
+        let layout = Layout {
+            // The straggler keeps its lease: only the deadline calls for another attempt.
+            lease_ms: 600_000,
+            // What another cluster takes from the second attempt could be the time that it has.
+            alone: true,
+            slow_prover: true,
+            ..Layout::default()
+        };
+        rounds(layout, async |cluster, random| {
+            let circuit = workload(cluster, SHORTER_K).await?;
+            let usual = usual_time(cluster, &circuit).await?;
+            for wakes_in_time in [false, true] {
+                let deadline = SystemTime::UNIX_EPOCH.elapsed()? + usual * TIMES_GIVEN;
+                let deadline = Timestamp::from_millis(u64::try_from(deadline.as_millis())?);
+                let request =
+                    json!({"circuit": circuit, "input": {"start": 3}, "deadline": deadline});
+                let task = under_way(cluster, request).await?;
+                let straggler = holder(&task)?;
+                // Its prover goes on: it has the result as soon as it wakes up.
+                cluster.server(&straggler)?.pause()?;
+                let doubled = leased_again(cluster, &task).await?;
+                let mut attempts = doubled.attempts.iter();
+                assert!(attempts.all(|one| one.ended_at.is_none()), "{doubled:?}");
+                assert_ne!(holder(&doubled)?, straggler, "it is its own second");
+                if wakes_in_time {
+                    cluster.server(&straggler)?.resume()?;
+                }
+                let first = done(cluster, &task).await?;
+                let lost = first.attempts.iter().find(|one| one.problem.is_some());
+                let lost = lost.context("nobody lost")?;
+                eprintln!(
+                    "usually {usual:?}; {straggler} stood still, {} lost",
+                    lost.worker
+                );
+                assert!(wakes_in_time || lost.worker == straggler, "{lost:?}");
+                cluster.server(&straggler)?.resume()?;
+                ends_without_result(cluster, &lost.worker, &task, lost.attempt).await?;
+                let refused = cluster.offer(&lost.worker, &task.id, lost.attempt).await?;
+                assert_eq!(refused.as_deref(), Some(codes::task::FINISHED.code));
+                assert_eq!(done(cluster, &task).await?.proof, first.proof);
+            }
+            let recorded = clients(cluster, calm(10), random).finish()?;
+            ends_well(cluster, &recorded).await
+        })
+        .await
+    }
 }

@@ -93,27 +93,6 @@ async fn truth_of_a_node(story: &str) -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn no_page_shows_a_killed_or_stopped_leader_as_live() -> anyhow::Result<()> {
-    let layout = Layout {
-        workers: 1,
-        ..Layout::default()
-    };
-    let cluster = Cluster::with_plugins(layout, &["range"]).await?;
-    let mut coordinators = BTreeMap::new();
-    for (id, name) in (1..).zip(cluster.coordinators()) {
-        let (url, pid) = (cluster.url(&name)?, cluster.server(&name)?.id());
-        coordinators.insert(id, json!({"url": url, "pid": pid}));
-    }
-    let mut workers = Vec::new();
-    for name in cluster.workers() {
-        workers.push(cluster.server(&name)?.id());
-    }
-    let processes = json!({"coordinators": coordinators, "workers": workers}).to_string();
-    let leader = cluster.leader().await?;
-    truth(cluster.url(&leader)?, &["cluster", &processes]).await
-}
-
-#[tokio::test]
 async fn forms_send_only_changes_and_a_retry_makes_no_second_key() -> anyhow::Result<()> {
     truth_of_a_node("administration").await
 }
@@ -121,19 +100,6 @@ async fn forms_send_only_changes_and_a_retry_makes_no_second_key() -> anyhow::Re
 #[tokio::test]
 async fn typed_input_stays_and_results_go_when_their_input_changes() -> anyhow::Result<()> {
     truth_of_a_node("input").await
-}
-
-#[tokio::test]
-async fn typed_input_reaches_the_page_that_proves_and_outlasts_its_prover() -> anyhow::Result<()> {
-    truth_of_a_node("prove").await
-}
-
-#[tokio::test]
-async fn a_tasks_page_vouches_for_no_strangers_circuit_and_names_no_anonymous_task()
--> anyhow::Result<()> {
-    let node = Node::with_plugins(&["member"]).await?;
-    node.upload(fs::read(fixture_path("workload")?)?).await?;
-    truth(node.url(), &["recipients"]).await
 }
 
 #[tokio::test]
@@ -186,11 +152,6 @@ async fn a_plugin_waits_for_its_ceremony_and_then_gets_a_form_for_300_values() -
 #[tokio::test]
 async fn without_tls_the_key_is_sent_only_if_the_user_says_so() -> anyhow::Result<()> {
     truth_of_a_node("plain").await
-}
-
-#[tokio::test]
-async fn a_list_keeps_updating_or_says_that_it_is_paused() -> anyhow::Result<()> {
-    truth_of_a_node("lists").await
 }
 
 #[tokio::test]
@@ -292,4 +253,48 @@ async fn the_consoles_mathematics_is_that_of_the_log() -> anyhow::Result<()> {
         String::from_utf8_lossy(&told.stderr)
     );
     Ok(())
+}
+
+mod suite_node {
+    use super::*;
+
+    #[tokio::test]
+    async fn no_page_shows_a_killed_or_stopped_leader_as_live() -> anyhow::Result<()> {
+        let layout = Layout {
+            workers: 1,
+            ..Layout::default()
+        };
+        let cluster = Cluster::with_plugins(layout, &["range"]).await?;
+        let mut coordinators = BTreeMap::new();
+        for (id, name) in (1..).zip(cluster.coordinators()) {
+            let (url, pid) = (cluster.url(&name)?, cluster.server(&name)?.id());
+            coordinators.insert(id, json!({"url": url, "pid": pid}));
+        }
+        let mut workers = Vec::new();
+        for name in cluster.workers() {
+            workers.push(cluster.server(&name)?.id());
+        }
+        let processes = json!({"coordinators": coordinators, "workers": workers}).to_string();
+        let leader = cluster.leader().await?;
+        truth(cluster.url(&leader)?, &["cluster", &processes]).await
+    }
+
+    #[tokio::test]
+    async fn typed_input_reaches_the_page_that_proves_and_outlasts_its_prover() -> anyhow::Result<()>
+    {
+        truth_of_a_node("prove").await
+    }
+
+    #[tokio::test]
+    async fn a_tasks_page_vouches_for_no_strangers_circuit_and_names_no_anonymous_task()
+    -> anyhow::Result<()> {
+        let node = Node::with_plugins(&["member"]).await?;
+        node.upload(fs::read(fixture_path("workload")?)?).await?;
+        truth(node.url(), &["recipients"]).await
+    }
+
+    #[tokio::test]
+    async fn a_list_keeps_updating_or_says_that_it_is_paused() -> anyhow::Result<()> {
+        truth_of_a_node("lists").await
+    }
 }

@@ -52,35 +52,6 @@ async fn the_package_answers_as_a_node_does_and_keeps_its_limits() -> anyhow::Re
     app.run(Some(&node), &["answers.mjs"])
 }
 
-#[tokio::test]
-async fn every_bundled_plugin_proves_in_chromium_under_a_nodes_key() -> anyhow::Result<()> {
-    let app = Application::new(&[])?;
-    let (ceremony, params) = (own_ceremony(app.path())?, app.path().join("params"));
-    let import = ["params", "import", "own.params", "--trust", &ceremony];
-    cli::aureole_with(&params, None, app.path(), import)?.text()?;
-    let node = Node::start_with(Options {
-        config: format!("ceremony_dir = {:?}\n", params.join("bn254")),
-        ..Options::default()
-    })?;
-    let mut plugins = json!({});
-    for name in
-        "lean-imt liabilities member member-evm merkle preimage preimage-evm range".split(' ')
-    {
-        let mut params = node
-            .upload(plugin(name)?)
-            .await?
-            .default_params
-            .context("no parameters")?;
-        if ["lean-imt", "member-evm"].contains(&name) {
-            params["$ceremony"] = json!(ceremony);
-        }
-        let key = node.circuit(name, params.clone()).await?.key_digest;
-        plugins[name] = json!({"params": params, "key": key});
-    }
-    fs::write(app.path().join("plugins.json"), plugins.to_string())?;
-    app.run(None, &["vite.mjs"])
-}
-
 #[test]
 fn released_plugins_in_rust_and_c_keep_their_keys_and_their_contracts_accept_the_calldata()
 -> anyhow::Result<()> {
@@ -104,41 +75,74 @@ fn released_plugins_in_rust_and_c_keep_their_keys_and_their_contracts_accept_the
     Ok(())
 }
 
-#[test]
-fn sites_prove_under_strict_policies_and_without_threads_or_name_the_missing_file()
--> anyhow::Result<()> {
-    Application::new(&[])?.run(None, &["sites.mjs"])
-}
+mod suite_browser {
+    use super::*;
 
-#[test]
-fn sites_prove_and_verify_under_each_bundler() -> anyhow::Result<()> {
-    Application::new(&[])?.run(None, &["bundlers.mjs"])
-}
-
-#[test]
-fn sites_prove_and_verify_in_webkit() -> anyhow::Result<()> {
-    Need::WebKit.require()?;
-    Application::new(&[])?.run(None, &["webkit.mjs"])
-}
-
-#[test]
-fn sites_need_no_feature_that_the_oldest_browsers_lack() -> anyhow::Result<()> {
-    Application::new(&[])?.run(None, &["oldest.mjs"])
-}
-
-#[test]
-fn midnights_verifier_accepts_a_wallets_proofs_of_output_and_sign() -> anyhow::Result<()> {
-    let app = Application::new(&[
-        "@midnight-ntwrk/ledger-v8@8.1.0",
-        "@midnight-ntwrk/zkir-v2@2.1.0",
-    ])?;
-    let theirs = Midnight::open(&app.path().join("midnight"))?;
-    // This also cuts the parameters for that circuit's k.
-    midnight::run(&mut theirs.peer("keys", &midnight::request("zswap-sign")))?;
-    app.run(None, &["midnight.mjs", "midnight"])?;
-    for name in ["output", "sign"] {
-        let file = |ending| theirs.folder.join(name).with_extension(ending);
-        theirs.judge(&file("request"), &fs::read(file("answer"))?)?;
+    #[tokio::test]
+    async fn every_bundled_plugin_proves_in_chromium_under_a_nodes_key() -> anyhow::Result<()> {
+        let app = Application::new(&[])?;
+        let (ceremony, params) = (own_ceremony(app.path())?, app.path().join("params"));
+        let import = ["params", "import", "own.params", "--trust", &ceremony];
+        cli::aureole_with(&params, None, app.path(), import)?.text()?;
+        let node = Node::start_with(Options {
+            config: format!("ceremony_dir = {:?}\n", params.join("bn254")),
+            ..Options::default()
+        })?;
+        let mut plugins = json!({});
+        for name in
+            "lean-imt liabilities member member-evm merkle preimage preimage-evm range".split(' ')
+        {
+            let mut params = node
+                .upload(plugin(name)?)
+                .await?
+                .default_params
+                .context("no parameters")?;
+            if ["lean-imt", "member-evm"].contains(&name) {
+                params["$ceremony"] = json!(ceremony);
+            }
+            let key = node.circuit(name, params.clone()).await?.key_digest;
+            plugins[name] = json!({"params": params, "key": key});
+        }
+        fs::write(app.path().join("plugins.json"), plugins.to_string())?;
+        app.run(None, &["vite.mjs"])
     }
-    Ok(())
+
+    #[test]
+    fn sites_prove_under_strict_policies_and_without_threads_or_name_the_missing_file()
+    -> anyhow::Result<()> {
+        Application::new(&[])?.run(None, &["sites.mjs"])
+    }
+
+    #[test]
+    fn sites_prove_and_verify_under_each_bundler() -> anyhow::Result<()> {
+        Application::new(&[])?.run(None, &["bundlers.mjs"])
+    }
+
+    #[test]
+    fn sites_prove_and_verify_in_webkit() -> anyhow::Result<()> {
+        Need::WebKit.require()?;
+        Application::new(&[])?.run(None, &["webkit.mjs"])
+    }
+
+    #[test]
+    fn sites_need_no_feature_that_the_oldest_browsers_lack() -> anyhow::Result<()> {
+        Application::new(&[])?.run(None, &["oldest.mjs"])
+    }
+
+    #[test]
+    fn midnights_verifier_accepts_a_wallets_proofs_of_output_and_sign() -> anyhow::Result<()> {
+        let app = Application::new(&[
+            "@midnight-ntwrk/ledger-v8@8.1.0",
+            "@midnight-ntwrk/zkir-v2@2.1.0",
+        ])?;
+        let theirs = Midnight::open(&app.path().join("midnight"))?;
+        // This also cuts the parameters for that circuit's k.
+        midnight::run(&mut theirs.peer("keys", &midnight::request("zswap-sign")))?;
+        app.run(None, &["midnight.mjs", "midnight"])?;
+        for name in ["output", "sign"] {
+            let file = |ending| theirs.folder.join(name).with_extension(ending);
+            theirs.judge(&file("request"), &fs::read(file("answer"))?)?;
+        }
+        Ok(())
+    }
 }

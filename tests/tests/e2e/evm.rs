@@ -58,13 +58,6 @@ fn a_contract_verifies_a_preimage_and_reverts_a_forged_proof() -> anyhow::Result
 }
 
 #[test]
-fn a_contract_verifies_a_membership_and_reverts_a_forged_proof() -> anyhow::Result<()> {
-    let leaves = [1, 2, 3].map(element);
-    let input = json!({"leaves": leaves, "leaf_index": 1});
-    prove_and_call(&plugin_path("lean-imt")?, &json!({"depth": 2}), &input)
-}
-
-#[test]
 fn an_input_outside_a_lookup_table_is_refused_by_the_circuit() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let component = fixture_path("both-evm")?.display().to_string();
@@ -216,172 +209,184 @@ async fn a_node_with_other_parameters_than_a_circuits_gives_no_verdict_proof_or_
     Ok(())
 }
 
-#[tokio::test]
-async fn a_circuit_with_challenges_proves_no_inputs_together() -> anyhow::Result<()> {
-    let node = Node::start_with(Options {
-        unsafe_setup: true,
-        ..Options::default()
-    })?;
-    let single = node.upload(fixture("shuffle")?).await?.default_circuit;
-    let (client, single) = (node.client()?, single.context("no circuit")?);
-    let refused = client
-        .together_circuit(&single, 2, aureole_tests::PATIENCE)
-        .await;
-    let refused = refused.expect_err("it has two phases");
-    assert_eq!(refused.code(), Some("circuit.together"), "{refused}");
-    Ok(())
-}
-
-#[tokio::test]
-async fn proofs_of_a_node_without_a_ceremony_say_that_anybody_can_forge_them() -> anyhow::Result<()>
-{
-    let node = Node::start_with(Options {
-        unsafe_setup: true,
-        ..Options::default()
-    })?;
-    node.upload(plugin("lean-imt")?).await?;
-    let leaves = [1, 2, 3].map(element);
-    let request = json!({
-        "plugin": "lean-imt",
-        "params": {"depth": 8},
-        "input": {"leaves": leaves, "leaf_index": 1},
-    });
-    let request: TaskRequest = serde_json::from_value(request)?;
-    let submitted = node.client()?.submit(&request).await?;
-    let task = node.done(&submitted.id).await?;
-
-    // A circuit that was written for halo2-axiom.
-    node.upload(fixture("power")?).await?;
-    let prove = async |secret: u32| {
-        let request = json!({"plugin": "power", "input": {"secret": secret}});
-        let request = serde_json::from_value(request)?;
-        let submitted = node.client()?.submit(&request).await?;
-        node.done(&submitted.id).await
-    };
-    let proved = prove(2).await?;
-    assert!(proved.proof.context("no proof")?.forgeable);
-    let proved = proved.public_inputs.context("no public inputs")?;
-    assert_eq!(json!(proved), json!({"power": element(32)}));
-    let refused = prove(16).await.expect_err("16 is not below 16");
-    assert!(format!("{refused:?}").contains("witness.lookup"));
-
-    let folder = tempfile::tempdir()?;
-    let folder = folder.path();
-    let circuit = task.circuit.context("no circuit")?;
-    let contract = cli::aureole(
-        Some(node.url()),
-        folder,
-        ["circuit", "contract", &circuit, "-o", "Verifier.sol"],
-    )?;
-    assert!(contract.text()?.contains("anybody can forge"));
-    let source = fs::read_to_string(folder.join("Verifier.sol"))?;
-    assert!(source.contains("contract ForgeableHalo2Verifier {"));
-    Ok(())
-}
-
-#[tokio::test]
-async fn a_proof_with_the_poseidon_transcript_verifies_everywhere_but_has_no_contract()
--> anyhow::Result<()> {
-    let (folder, node) = (tempfile::tempdir()?, Node::start()?);
-    let folder = folder.path();
-    node.upload(fixture("power")?).await?;
-    fs::copy(fixture_path("power")?, folder.join("plugin.wasm"))?;
-    fs::write(folder.join("input.json"), r#"{"secret": 2}"#)?;
-    let at_node = |line: &str| cli::aureole(Some(node.url()), folder, line.split(' '));
-    let circuit = at_node("circuit show power --output json")?.json()?;
-    assert_eq!(circuit["setup"]["backend"], "halo2-kzg-poseidon");
-    let key = circuit["key_digest"].as_str().context("no key")?;
-
-    for plugin in ["power", "--local plugin.wasm"] {
-        for (flag, path) in [("-o", "proof"), ("--file", "proof.json")] {
-            let ran = at_node(&format!("prove {plugin} --input input.json {flag} {path}"))?;
-            let said = ran.stderr.clone() + &ran.text()?;
-            assert!(!said.contains("contract"), "{said}");
-            assert_eq!(
-                run(folder, &format!("verify {path} --key {key}"))?["valid"],
-                true
-            );
-            let verdict = at_node(&format!("verify {path} --on-node"))?.text()?;
-            assert!(verdict.starts_with("valid\n"), "{verdict}");
-        }
-        assert!(!folder.join("proof/calldata.hex").exists());
-    }
-    for plugin in ["power", "plugin.wasm"] {
-        let refused = at_node(&format!("circuit contract {plugin} -o Verifier.sol"))?.stderr;
-        assert!(refused.contains("need the Keccak transcript"), "{refused}");
-    }
-    Ok(())
-}
-
 /// An input of the fixture `shuffle`, whose circuit is one of halo2-base with two phases.
 fn shuffle(hidden: [u8; 4], fault: Option<&str>) -> Value {
     json!({"hidden": hidden, "shown": [1, 2, 3, 4], "fault": fault})
 }
 
-#[test]
-fn a_contract_verifies_a_proof_of_two_phases_that_was_made_without_a_node() -> anyhow::Result<()> {
-    prove_and_call(
-        &fixture_path("shuffle")?,
-        &json!({}),
-        &shuffle([4, 2, 1, 3], None),
-    )
-}
+mod suite_node {
+    use super::*;
 
-#[tokio::test]
-async fn a_nodes_prover_asks_the_sandbox_for_the_second_phase_and_checks_it() -> anyhow::Result<()>
-{
-    let node = Node::start_with(Options {
-        unsafe_setup: true,
-        ..Options::default()
-    })?;
-    let client = node.client()?;
-    node.upload(fixture("shuffle")?).await?;
-    let prove = async |input: Value| {
-        let request = serde_json::from_value(json!({"plugin": "shuffle", "input": input}))?;
-        let submitted = client.submit(&request).await?;
-        node.done(&submitted.id).await
-    };
-    let circuit = prove(shuffle([4, 2, 1, 3], None))
-        .await?
-        .circuit
-        .context("no circuit")?;
-
-    for (input, checked, words) in [
-        (shuffle([4, 2, 1, 1], None), false, "at shuffle offset"),
-        // These two pass a check without a proof, and fail with the proof's own challenge.
-        (
-            shuffle([4, 2, 1, 3], Some("other_challenge")),
-            true,
-            "the cell is the challenge",
-        ),
-        (shuffle([4, 2, 1, 3], Some("panic")), true, "plugin.trap"),
-    ] {
-        let request = CheckRequest {
-            input: input.clone(),
-            reveal: false,
-        };
-        assert_eq!(client.check(&circuit, &request).await?.satisfied, checked);
-        let refused = format!(
-            "{:?}",
-            prove(input).await.expect_err("the witness is wrong")
-        );
-        assert!(refused.contains(words), "no {words} in {refused}");
+    #[test]
+    fn a_contract_verifies_a_membership_and_reverts_a_forged_proof() -> anyhow::Result<()> {
+        let leaves = [1, 2, 3].map(element);
+        let input = json!({"leaves": leaves, "leaf_index": 1});
+        prove_and_call(&plugin_path("lean-imt")?, &json!({"depth": 2}), &input)
     }
-    prove(shuffle([1, 2, 4, 3], None)).await?;
-    Ok(())
-}
 
-#[test]
-fn the_sandbox_runs_the_ecdsa_circuit_of_halo2_ecc() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let folder = folder.path();
-    fs::copy(fixture_path("base")?, folder.join("base.wasm"))?;
-    fs::write(folder.join("params.json"), r#"{"work": "ecdsa"}"#)?;
-    fs::write(folder.join("input.json"), r#"{"secret": 3}"#)?;
-    let checked = run(
-        folder,
-        "circuit check base.wasm --params params.json --input input.json",
-    )?;
-    assert_eq!(checked["satisfied"], true);
-    Ok(())
+    #[tokio::test]
+    async fn a_circuit_with_challenges_proves_no_inputs_together() -> anyhow::Result<()> {
+        let node = Node::start_with(Options {
+            unsafe_setup: true,
+            ..Options::default()
+        })?;
+        let single = node.upload(fixture("shuffle")?).await?.default_circuit;
+        let (client, single) = (node.client()?, single.context("no circuit")?);
+        let refused = client
+            .together_circuit(&single, 2, aureole_tests::PATIENCE)
+            .await;
+        let refused = refused.expect_err("it has two phases");
+        assert_eq!(refused.code(), Some("circuit.together"), "{refused}");
+        Ok(())
+    }
+
+    #[tokio::test]
+    async fn proofs_of_a_node_without_a_ceremony_say_that_anybody_can_forge_them()
+    -> anyhow::Result<()> {
+        let node = Node::start_with(Options {
+            unsafe_setup: true,
+            ..Options::default()
+        })?;
+        node.upload(plugin("lean-imt")?).await?;
+        let leaves = [1, 2, 3].map(element);
+        let request = json!({
+            "plugin": "lean-imt",
+            "params": {"depth": 8},
+            "input": {"leaves": leaves, "leaf_index": 1},
+        });
+        let request: TaskRequest = serde_json::from_value(request)?;
+        let submitted = node.client()?.submit(&request).await?;
+        let task = node.done(&submitted.id).await?;
+
+        // A circuit that was written for halo2-axiom.
+        node.upload(fixture("power")?).await?;
+        let prove = async |secret: u32| {
+            let request = json!({"plugin": "power", "input": {"secret": secret}});
+            let request = serde_json::from_value(request)?;
+            let submitted = node.client()?.submit(&request).await?;
+            node.done(&submitted.id).await
+        };
+        let proved = prove(2).await?;
+        assert!(proved.proof.context("no proof")?.forgeable);
+        let proved = proved.public_inputs.context("no public inputs")?;
+        assert_eq!(json!(proved), json!({"power": element(32)}));
+        let refused = prove(16).await.expect_err("16 is not below 16");
+        assert!(format!("{refused:?}").contains("witness.lookup"));
+
+        let folder = tempfile::tempdir()?;
+        let folder = folder.path();
+        let circuit = task.circuit.context("no circuit")?;
+        let contract = cli::aureole(
+            Some(node.url()),
+            folder,
+            ["circuit", "contract", &circuit, "-o", "Verifier.sol"],
+        )?;
+        assert!(contract.text()?.contains("anybody can forge"));
+        let source = fs::read_to_string(folder.join("Verifier.sol"))?;
+        assert!(source.contains("contract ForgeableHalo2Verifier {"));
+        Ok(())
+    }
+
+    #[tokio::test]
+    async fn a_proof_with_the_poseidon_transcript_verifies_everywhere_but_has_no_contract()
+    -> anyhow::Result<()> {
+        let (folder, node) = (tempfile::tempdir()?, Node::start()?);
+        let folder = folder.path();
+        node.upload(fixture("power")?).await?;
+        fs::copy(fixture_path("power")?, folder.join("plugin.wasm"))?;
+        fs::write(folder.join("input.json"), r#"{"secret": 2}"#)?;
+        let at_node = |line: &str| cli::aureole(Some(node.url()), folder, line.split(' '));
+        let circuit = at_node("circuit show power --output json")?.json()?;
+        assert_eq!(circuit["setup"]["backend"], "halo2-kzg-poseidon");
+        let key = circuit["key_digest"].as_str().context("no key")?;
+
+        for plugin in ["power", "--local plugin.wasm"] {
+            for (flag, path) in [("-o", "proof"), ("--file", "proof.json")] {
+                let ran = at_node(&format!("prove {plugin} --input input.json {flag} {path}"))?;
+                let said = ran.stderr.clone() + &ran.text()?;
+                assert!(!said.contains("contract"), "{said}");
+                assert_eq!(
+                    run(folder, &format!("verify {path} --key {key}"))?["valid"],
+                    true
+                );
+                let verdict = at_node(&format!("verify {path} --on-node"))?.text()?;
+                assert!(verdict.starts_with("valid\n"), "{verdict}");
+            }
+            assert!(!folder.join("proof/calldata.hex").exists());
+        }
+        for plugin in ["power", "plugin.wasm"] {
+            let refused = at_node(&format!("circuit contract {plugin} -o Verifier.sol"))?.stderr;
+            assert!(refused.contains("need the Keccak transcript"), "{refused}");
+        }
+        Ok(())
+    }
+
+    #[test]
+    fn a_contract_verifies_a_proof_of_two_phases_that_was_made_without_a_node() -> anyhow::Result<()>
+    {
+        prove_and_call(
+            &fixture_path("shuffle")?,
+            &json!({}),
+            &shuffle([4, 2, 1, 3], None),
+        )
+    }
+
+    #[tokio::test]
+    async fn a_nodes_prover_asks_the_sandbox_for_the_second_phase_and_checks_it()
+    -> anyhow::Result<()> {
+        let node = Node::start_with(Options {
+            unsafe_setup: true,
+            ..Options::default()
+        })?;
+        let client = node.client()?;
+        node.upload(fixture("shuffle")?).await?;
+        let prove = async |input: Value| {
+            let request = serde_json::from_value(json!({"plugin": "shuffle", "input": input}))?;
+            let submitted = client.submit(&request).await?;
+            node.done(&submitted.id).await
+        };
+        let circuit = prove(shuffle([4, 2, 1, 3], None))
+            .await?
+            .circuit
+            .context("no circuit")?;
+
+        for (input, checked, words) in [
+            (shuffle([4, 2, 1, 1], None), false, "at shuffle offset"),
+            // These two pass a check without a proof, and fail with the proof's own challenge.
+            (
+                shuffle([4, 2, 1, 3], Some("other_challenge")),
+                true,
+                "the cell is the challenge",
+            ),
+            (shuffle([4, 2, 1, 3], Some("panic")), true, "plugin.trap"),
+        ] {
+            let request = CheckRequest {
+                input: input.clone(),
+                reveal: false,
+            };
+            assert_eq!(client.check(&circuit, &request).await?.satisfied, checked);
+            let refused = format!(
+                "{:?}",
+                prove(input).await.expect_err("the witness is wrong")
+            );
+            assert!(refused.contains(words), "no {words} in {refused}");
+        }
+        prove(shuffle([1, 2, 4, 3], None)).await?;
+        Ok(())
+    }
+
+    #[test]
+    fn the_sandbox_runs_the_ecdsa_circuit_of_halo2_ecc() -> anyhow::Result<()> {
+        let folder = tempfile::tempdir()?;
+        let folder = folder.path();
+        fs::copy(fixture_path("base")?, folder.join("base.wasm"))?;
+        fs::write(folder.join("params.json"), r#"{"work": "ecdsa"}"#)?;
+        fs::write(folder.join("input.json"), r#"{"secret": 3}"#)?;
+        let checked = run(
+            folder,
+            "circuit check base.wasm --params params.json --input input.json",
+        )?;
+        assert_eq!(checked["satisfied"], true);
+        Ok(())
+    }
 }

@@ -39,93 +39,6 @@ fn names(plugins: &[Plugin]) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_its_plugins_once()
--> anyhow::Result<()> {
-    let mut node = Node::start_with(as_users_start_it())?;
-    let answer = once_compiled("the plugin", || async {
-        let answer = http::post_json(node.url(), "/api/v1/tasks/merkle", MERKLE_REQUEST)?;
-        Ok((answer.status != 503).then_some(answer))
-    })
-    .await?;
-    let task = answer.json()?;
-    // The plain call waits for the proof; a machine too slow for that answers 202 and goes on.
-    assert!([200, 202].contains(&answer.status), "{task}");
-    node.done(task["id"].as_str().unwrap_or_default()).await?;
-
-    // The plugins for Ethereum wait for a request, also over a restart, and need no file.
-    assert!(!node.log()?.contains("lean-imt"));
-    node.stop(STOP)?;
-    node.restart()?;
-    let request = json!({"plugin": "preimage-evm", "input": {"message": ["1", "2"]}});
-    let task = once_compiled("the plugin for Ethereum", || async {
-        let answer = http::post_json(node.url(), "/api/v1/tasks", &request.to_string())?;
-        (answer.status != 503).then(|| answer.json()).transpose()
-    })
-    .await?;
-    node.done(task["id"].as_str().unwrap_or_default()).await?;
-
-    // A list has the rest prepared. On a busy machine each may take as long as a proof.
-    http::get(node.url(), "/api/v1/plugins")?;
-    for name in ["lean-imt", "liabilities", "member", "member-evm"] {
-        let line = format!("is ready plugin=\"{name}\"");
-        once_compiled(name, || async {
-            Ok(node.log()?.contains(&line).then_some(()))
-        })
-        .await?;
-    }
-    let first = ready(&node).await?;
-    assert_eq!(
-        names(&first),
-        [
-            "lean-imt",
-            "liabilities",
-            "member",
-            "member-evm",
-            "merkle",
-            "preimage",
-            "preimage-evm",
-            "range"
-        ]
-    );
-    // Its default circuit has 2^11 rows.
-    let request = serde_json::from_value(json!({"plugin": "lean-imt"}))?;
-    let refused = format!(
-        "{:?}",
-        node.client()?
-            .put_circuit(&request, aureole_tests::PATIENCE)
-            .await
-    );
-    assert!(refused.contains("aureole params fetch 11"), "{refused}");
-    for plugin in &first {
-        assert_eq!(plugin.sharing, Some(Sharing::Public), "{}", plugin.label());
-    }
-    let other = client_of(node.url(), "acme", Role::Submitter).await?;
-    assert_eq!(names(&other.plugins().await?.plugins), names(&first));
-
-    let range = first.last().map(Plugin::label).unwrap_or_default();
-    node.client()?.retire_plugin(&range).await?;
-    node.stop(STOP)?;
-    node.restart()?;
-    let second = ready(&node).await?;
-    assert_eq!(
-        names(&second),
-        [
-            "lean-imt",
-            "liabilities",
-            "member",
-            "member-evm",
-            "merkle",
-            "preimage",
-            "preimage-evm"
-        ]
-    );
-    for (before, after) in first.iter().zip(&second) {
-        assert_eq!(before.registered_at, after.registered_at);
-    }
-    Ok(())
-}
-
-#[tokio::test]
 async fn a_new_node_lets_a_request_wait_only_for_a_plugin_that_it_brings() -> anyhow::Result<()> {
     let node = Node::start_with(as_users_start_it())?;
     let listed = node.client()?.plugins().await?.plugins;
@@ -198,4 +111,95 @@ async fn a_node_that_requires_signatures_starts_and_says_what_it_left_out() -> a
         "{log}"
     );
     Ok(())
+}
+
+mod suite_node {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_its_plugins_once()
+    -> anyhow::Result<()> {
+        let mut node = Node::start_with(as_users_start_it())?;
+        let answer = once_compiled("the plugin", || async {
+            let answer = http::post_json(node.url(), "/api/v1/tasks/merkle", MERKLE_REQUEST)?;
+            Ok((answer.status != 503).then_some(answer))
+        })
+        .await?;
+        let task = answer.json()?;
+        // The plain call waits for the proof; a machine too slow for that answers 202 and goes on.
+        assert!([200, 202].contains(&answer.status), "{task}");
+        node.done(task["id"].as_str().unwrap_or_default()).await?;
+
+        // The plugins for Ethereum wait for a request, also over a restart, and need no file.
+        assert!(!node.log()?.contains("lean-imt"));
+        node.stop(STOP)?;
+        node.restart()?;
+        let request = json!({"plugin": "preimage-evm", "input": {"message": ["1", "2"]}});
+        let task = once_compiled("the plugin for Ethereum", || async {
+            let answer = http::post_json(node.url(), "/api/v1/tasks", &request.to_string())?;
+            (answer.status != 503).then(|| answer.json()).transpose()
+        })
+        .await?;
+        node.done(task["id"].as_str().unwrap_or_default()).await?;
+
+        // A list has the rest prepared. On a busy machine each may take as long as a proof.
+        http::get(node.url(), "/api/v1/plugins")?;
+        for name in ["lean-imt", "liabilities", "member", "member-evm"] {
+            let line = format!("is ready plugin=\"{name}\"");
+            once_compiled(name, || async {
+                Ok(node.log()?.contains(&line).then_some(()))
+            })
+            .await?;
+        }
+        let first = ready(&node).await?;
+        assert_eq!(
+            names(&first),
+            [
+                "lean-imt",
+                "liabilities",
+                "member",
+                "member-evm",
+                "merkle",
+                "preimage",
+                "preimage-evm",
+                "range"
+            ]
+        );
+        // Its default circuit has 2^11 rows.
+        let request = serde_json::from_value(json!({"plugin": "lean-imt"}))?;
+        let refused = format!(
+            "{:?}",
+            node.client()?
+                .put_circuit(&request, aureole_tests::PATIENCE)
+                .await
+        );
+        assert!(refused.contains("aureole params fetch 11"), "{refused}");
+        for plugin in &first {
+            assert_eq!(plugin.sharing, Some(Sharing::Public), "{}", plugin.label());
+        }
+        let other = client_of(node.url(), "acme", Role::Submitter).await?;
+        assert_eq!(names(&other.plugins().await?.plugins), names(&first));
+
+        let range = first.last().map(Plugin::label).unwrap_or_default();
+        node.client()?.retire_plugin(&range).await?;
+        node.stop(STOP)?;
+        node.restart()?;
+        let second = ready(&node).await?;
+        assert_eq!(
+            names(&second),
+            [
+                "lean-imt",
+                "liabilities",
+                "member",
+                "member-evm",
+                "merkle",
+                "preimage",
+                "preimage-evm"
+            ]
+        );
+        for (before, after) in first.iter().zip(&second) {
+            assert_eq!(before.registered_at, after.registered_at);
+        }
+        Ok(())
+    }
 }

@@ -50,26 +50,6 @@ async fn public_parameters_of_every_size_are_made_before_anybody_asks() -> anyho
 }
 
 #[tokio::test]
-async fn a_caller_who_does_not_wait_is_answered_202_with_the_place_to_look() -> anyhow::Result<()> {
-    let busy = Busy::proving("").await?;
-    let (node, input) = (&busy.node, preimage_input(1).to_string());
-    // The slow proof before it holds the only slot.
-    let answer = http::post_json(node.url(), "/api/v1/tasks/preimage?wait=0s", &input)?;
-    assert_eq!(answer.status, 202);
-    let task = answer.json()?;
-    assert_eq!(task["state"], "queued");
-    let id = task["id"].as_str().unwrap_or_default();
-    assert!(id.starts_with("tsk_") && id.len() == 36, "{task}");
-    let place = format!("/api/v1/tasks/{id}");
-    assert_eq!(answer.header("location"), Some(place.as_str()));
-    let early = http::get(node.url(), &format!("{place}/proof"))?;
-    assert_eq!(early.status, 409);
-    assert_eq!(early.json()?["code"], "task.not_done");
-    assert_eq!(finished(node.url(), id)?["state"], "done");
-    Ok(())
-}
-
-#[tokio::test]
 async fn a_submitted_task_is_accepted_and_ends_with_its_proof() -> anyhow::Result<()> {
     let node = Node::shared().await?;
     let body = format!(r#"{{"plugin":"merkle","input":{MERKLE_REQUEST},"priority":7}}"#);
@@ -202,4 +182,29 @@ async fn a_ready_node_says_so_and_lists_its_plugins() -> anyhow::Result<()> {
         .collect();
     assert_eq!(names, ["cubic-c", "merkle", "preimage", "range"]);
     Ok(())
+}
+
+mod suite_core {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_caller_who_does_not_wait_is_answered_202_with_the_place_to_look()
+    -> anyhow::Result<()> {
+        let busy = Busy::proving("").await?;
+        let (node, input) = (&busy.node, preimage_input(1).to_string());
+        // The slow proof before it holds the only slot.
+        let answer = http::post_json(node.url(), "/api/v1/tasks/preimage?wait=0s", &input)?;
+        assert_eq!(answer.status, 202);
+        let task = answer.json()?;
+        assert_eq!(task["state"], "queued");
+        let id = task["id"].as_str().unwrap_or_default();
+        assert!(id.starts_with("tsk_") && id.len() == 36, "{task}");
+        let place = format!("/api/v1/tasks/{id}");
+        assert_eq!(answer.header("location"), Some(place.as_str()));
+        let early = http::get(node.url(), &format!("{place}/proof"))?;
+        assert_eq!(early.status, 409);
+        assert_eq!(early.json()?["code"], "task.not_done");
+        assert_eq!(finished(node.url(), id)?["state"], "done");
+        Ok(())
+    }
 }

@@ -112,25 +112,6 @@ async fn a_card_that_is_missing_costs_no_attempt_and_the_log_says_why() -> anyho
     eventually("the warning", is_logged).await
 }
 
-#[tokio::test]
-async fn it_proves_beside_the_check_and_a_wrong_witness_gets_its_report_and_no_proof()
--> anyhow::Result<()> {
-    let node = node("gpus = \"emulated\"\ngpu_k_min = 1")?;
-    node.upload(fixture("power")?).await?;
-    let power = |secret: u32| json!({"plugin": "power", "input": {"secret": secret}});
-    prove(&node, power(3)).await?;
-    let wrong = submit(&node, power(99)).await?;
-    let wrong = node
-        .client()?
-        .task(&wrong.id, std::time::Duration::from_secs(60))
-        .await?;
-    let code = wrong.error.as_ref().map(|it| it.code());
-    assert_eq!((code, wrong.attempts.len()), (Some("witness.lookup"), 1));
-    prove(&node, power(4)).await?;
-    assert_eq!(proofs(&node)?, [2, 0]);
-    Ok(())
-}
-
 #[test]
 fn a_local_proof_uses_the_chosen_gpu() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
@@ -184,18 +165,41 @@ async fn a_prover_that_is_killed_is_replaced_by_one_with_a_gpu() -> anyhow::Resu
     Ok(())
 }
 
-#[tokio::test]
-async fn it_proves_halo2_eccs_signature_and_a_circuit_of_two_phases() -> anyhow::Result<()> {
-    let node = node("gpus = \"emulated\"\ngpu_k_min = 1")?;
-    node.upload(fixture("shuffle")?).await?;
-    let input = json!({"hidden": [4, 2, 1, 3], "shown": [1, 2, 3, 4]});
-    prove(&node, json!({"plugin": "shuffle", "input": input})).await?;
-    node.upload(fixture("base")?).await?;
-    prove(
-        &node,
-        json!({"plugin": "base", "params": {"work": "ecdsa"}, "input": {"secret": 3}}),
-    )
-    .await?;
-    assert_eq!(proofs(&node)?, [2, 0]);
-    Ok(())
+mod suite_gpu {
+    use super::*;
+
+    #[tokio::test]
+    async fn it_proves_beside_the_check_and_a_wrong_witness_gets_its_report_and_no_proof()
+    -> anyhow::Result<()> {
+        let node = node("gpus = \"emulated\"\ngpu_k_min = 1")?;
+        node.upload(fixture("power")?).await?;
+        let power = |secret: u32| json!({"plugin": "power", "input": {"secret": secret}});
+        prove(&node, power(3)).await?;
+        let wrong = submit(&node, power(99)).await?;
+        let wrong = node
+            .client()?
+            .task(&wrong.id, std::time::Duration::from_secs(60))
+            .await?;
+        let code = wrong.error.as_ref().map(|it| it.code());
+        assert_eq!((code, wrong.attempts.len()), (Some("witness.lookup"), 1));
+        prove(&node, power(4)).await?;
+        assert_eq!(proofs(&node)?, [2, 0]);
+        Ok(())
+    }
+
+    #[tokio::test]
+    async fn it_proves_halo2_eccs_signature_and_a_circuit_of_two_phases() -> anyhow::Result<()> {
+        let node = node("gpus = \"emulated\"\ngpu_k_min = 1")?;
+        node.upload(fixture("shuffle")?).await?;
+        let input = json!({"hidden": [4, 2, 1, 3], "shown": [1, 2, 3, 4]});
+        prove(&node, json!({"plugin": "shuffle", "input": input})).await?;
+        node.upload(fixture("base")?).await?;
+        prove(
+            &node,
+            json!({"plugin": "base", "params": {"work": "ecdsa"}, "input": {"secret": 3}}),
+        )
+        .await?;
+        assert_eq!(proofs(&node)?, [2, 0]);
+        Ok(())
+    }
 }

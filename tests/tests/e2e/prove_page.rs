@@ -56,17 +56,6 @@ async fn members_vote_without_a_program_or_a_key_and_the_tally_counts_them() -> 
 }
 
 #[tokio::test]
-async fn a_link_with_a_scope_votes_with_the_groups_folder() -> anyhow::Result<()> {
-    told("numbers", &Node::start()?).await
-}
-
-#[tokio::test]
-async fn the_page_proves_with_a_first_party_plugin_a_file_and_a_nodes_circuit() -> anyhow::Result<()>
-{
-    told("plugins", &Node::with_plugins(&["range"]).await?).await
-}
-
-#[tokio::test]
 async fn no_value_of_an_example_stays_beside_a_visitors_and_the_page_draws_the_blinding()
 -> anyhow::Result<()> {
     told("examples", &Node::start()?).await
@@ -88,4 +77,19 @@ async fn only_a_page_of_a_listed_origin_fetches_a_component_and_its_parameters()
         &node.having(&["preimage"]).await?,
     )
     .await
+}
+
+mod suite_browser {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_link_with_a_scope_votes_with_the_groups_folder() -> anyhow::Result<()> {
+        told("numbers", &Node::start()?).await
+    }
+
+    #[tokio::test]
+    async fn the_page_proves_with_a_first_party_plugin_a_file_and_a_nodes_circuit()
+    -> anyhow::Result<()> {
+        told("plugins", &Node::with_plugins(&["range"]).await?).await
+    }
 }

@@ -379,44 +379,6 @@ async fn grpc_pins_a_version_checks_a_plan_and_keeps_a_circuit() -> anyhow::Resu
     Ok(())
 }
 
-#[tokio::test]
-async fn an_unused_circuit_is_forgotten_before_a_declared_a_kept_and_a_verifying_one()
--> anyhow::Result<()> {
-    const TEXT_BYTES: usize = 800 << 10;
-    let (operator, node, old, _) = deployed()?;
-    let client = node.client()?;
-    agree(
-        &operator,
-        &format!("{old}circuits = [1]"),
-        "unchanged changed",
-    )?;
-    let large = |number| json!({"number": number, "text": "x".repeat(TEXT_BYTES)});
-    let mut ids = Vec::new();
-    for params in [json!(1), json!(2), json!(3), large(0)] {
-        ids.push(node.circuit("product", params).await?.id);
-    }
-    operator.run(&format!("circuit keep {}", ids[1]))?.text()?;
-    // All circuits of this plugin have the same key.
-    let task = node
-        .done(&client.submit_to("product", &json!(0)).await?.id)
-        .await?;
-    let proof = task.proof.and_then(|it| it.base64);
-    let claim = json!({"circuit": ids[2], "public_inputs": task.public_inputs, "proof": proof});
-    let claim: VerifyRequest = serde_json::from_value(claim)?;
-    for number in 1..=SPARE_PARAMS_BYTES_MAX / TEXT_BYTES as u64 {
-        node.circuit("product", large(number)).await?;
-        if number % 100 == 0 {
-            assert!(client.verify(&claim).await?.valid);
-        }
-    }
-    let mut known = Vec::new();
-    for id in &ids {
-        known.push(client.circuit(id, Duration::ZERO).await.is_ok());
-    }
-    assert_eq!(known, [true, true, true, false]);
-    Ok(())
-}
-
 #[test]
 fn a_name_that_moves_without_some_of_its_tenants_says_so() -> anyhow::Result<()> {
     let (operator, _node, old, new) = deployed()?;
@@ -465,4 +427,46 @@ async fn a_rollback_onto_a_revoked_key_fails_and_the_serving_version_keeps_the_n
     operator.fails("plugin default product@0.5.0", "revoked")?;
     assert_eq!(served(&node).await?, "0.3.0");
     Ok(())
+}
+
+mod suite_node {
+    use super::*;
+
+    #[tokio::test]
+    async fn an_unused_circuit_is_forgotten_before_a_declared_a_kept_and_a_verifying_one()
+    -> anyhow::Result<()> {
+        const TEXT_BYTES: usize = 800 << 10;
+        let (operator, node, old, _) = deployed()?;
+        let client = node.client()?;
+        agree(
+            &operator,
+            &format!("{old}circuits = [1]"),
+            "unchanged changed",
+        )?;
+        let large = |number| json!({"number": number, "text": "x".repeat(TEXT_BYTES)});
+        let mut ids = Vec::new();
+        for params in [json!(1), json!(2), json!(3), large(0)] {
+            ids.push(node.circuit("product", params).await?.id);
+        }
+        operator.run(&format!("circuit keep {}", ids[1]))?.text()?;
+        // All circuits of this plugin have the same key.
+        let task = node
+            .done(&client.submit_to("product", &json!(0)).await?.id)
+            .await?;
+        let proof = task.proof.and_then(|it| it.base64);
+        let claim = json!({"circuit": ids[2], "public_inputs": task.public_inputs, "proof": proof});
+        let claim: VerifyRequest = serde_json::from_value(claim)?;
+        for number in 1..=SPARE_PARAMS_BYTES_MAX / TEXT_BYTES as u64 {
+            node.circuit("product", large(number)).await?;
+            if number % 100 == 0 {
+                assert!(client.verify(&claim).await?.valid);
+            }
+        }
+        let mut known = Vec::new();
+        for id in &ids {
+            known.push(client.circuit(id, Duration::ZERO).await.is_ok());
+        }
+        assert_eq!(known, [true, true, true, false]);
+        Ok(())
+    }
 }

@@ -135,69 +135,6 @@ fn fuzz_names_an_accepted_finding_that_is_gone_and_saving_removes_it() -> anyhow
 }
 
 #[test]
-fn fuzz_has_no_finding_in_the_bundled_plugins_knows_their_inputs_cells_and_their_false_examples_are_refuted()
--> anyhow::Result<()> {
-    let plugins = Path::new(env!("CARGO_MANIFEST_DIR")).join("../plugins");
-    for name in [
-        "merkle",
-        "range",
-        "preimage",
-        "preimage-evm",
-        "lean-imt",
-        "liabilities",
-        "member",
-        "member-evm",
-    ] {
-        let file = plugin_path(name)?.display().to_string();
-        let folder = plugins.join(name.replace("member-evm", "member"));
-        let said = cli::aureole(None, &folder, ["plugin", "fuzz", &file])?.text()?;
-        assert!(!said.contains("undecided"), "{said}");
-        let said = cli::aureole(None, &folder, ["plugin", "test", &file])?.text()?;
-        assert!(said.contains(": refuted"), "{said}");
-    }
-    Ok(())
-}
-
-#[test]
-fn fuzz_has_no_finding_in_the_first_party_circuits_and_counts_their_free_values()
--> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    // What an honest prover chooses: a message, a value and its blinding, x.
-    for (name, input, free) in [
-        ("preimage", preimage_input(7), "2"),
-        ("range", range_input(), "2"),
-        ("cubic-c", json!({"x": 3}), "1"),
-    ] {
-        let file = plugin_path(name)?.display().to_string();
-        fs::write(folder.path().join("input.json"), input.to_string())?;
-        let fuzz = |free| {
-            let line = [
-                "plugin",
-                "fuzz",
-                &file,
-                "--input",
-                "input.json",
-                "--free",
-                free,
-                // `cubic-c` reads an x of 64 bits, and its statement is about any element.
-                "--accept",
-                "`/x` + 2^64",
-            ];
-            cli::aureole(None, folder.path(), line)
-        };
-        let ran = fuzz(free)?;
-        assert_eq!(ran.code, Some(0), "{name}: {}{}", ran.stdout, ran.stderr);
-        assert!(ran.stdout.contains("nothing suspicious"), "{}", ran.stdout);
-        assert!(!ran.stdout.contains("not reached"), "{}", ran.stdout);
-        let ran = fuzz("0")?;
-        assert_eq!(ran.code, Some(1), "{name}: {}{}", ran.stdout, ran.stderr);
-        let words = format!("SUSPICIOUS: {free} directions are free, 0 expected: a");
-        assert!(ran.stdout.contains(&words), "{}", ran.stdout);
-    }
-    Ok(())
-}
-
-#[test]
 fn a_search_whose_solver_cannot_start_says_so_first_and_fails_until_that_is_accepted()
 -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
@@ -247,40 +184,6 @@ fn fuzz_of_a_components_file_reads_the_examples_of_the_current_or_the_given_fold
             "{said}"
         );
     }
-    Ok(())
-}
-
-#[test]
-fn fuzz_of_a_large_circuit_keeps_to_its_time_and_says_what_it_left_out() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let file = plugin_path("merkle")?.display().to_string();
-    fs::write(folder.path().join("input.json"), merkle_input().to_string())?;
-    let names = Path::new(env!("CARGO_MANIFEST_DIR")).join("../plugins/merkle/audit.toml");
-    fs::copy(names, folder.path().join("audit.toml"))?;
-    let fuzz = |time| {
-        let line = [
-            "--output",
-            "json",
-            "plugin",
-            "fuzz",
-            &file,
-            "--input",
-            "input.json",
-            "--time",
-            time,
-        ];
-        let ran = cli::aureole(None, folder.path(), line)?;
-        assert_eq!(ran.code, Some((time == "0").into()), "{}", ran.stderr);
-        anyhow::Ok(serde_json::from_str::<Value>(&ran.stdout)?)
-    };
-    let (hurried, whole) = (fuzz("0")?, fuzz("60")?);
-    assert!(hurried["unseen"].as_u64() > Some(1000), "{hurried}");
-    assert_eq!(
-        [&hurried["finished"], &hurried["suspicious"]],
-        [false, true]
-    );
-    assert_eq!(whole["unseen"], 0, "{whole}");
-    assert_eq!(whole["suspicious"], false, "{whole}");
     Ok(())
 }
 
@@ -424,4 +327,105 @@ async fn a_component_whose_example_can_be_forged_is_not_published() -> anyhow::R
     assert!(is_refused, "{ran:?}");
     assert!(node.client()?.plugins().await?.plugins.is_empty());
     Ok(())
+}
+
+mod suite_node {
+    use super::*;
+
+    #[test]
+    fn fuzz_has_no_finding_in_the_bundled_plugins_knows_their_inputs_cells_and_their_false_examples_are_refuted()
+    -> anyhow::Result<()> {
+        let plugins = Path::new(env!("CARGO_MANIFEST_DIR")).join("../plugins");
+        for name in [
+            "merkle",
+            "range",
+            "preimage",
+            "preimage-evm",
+            "lean-imt",
+            "liabilities",
+            "member",
+            "member-evm",
+        ] {
+            let file = plugin_path(name)?.display().to_string();
+            let folder = plugins.join(name.replace("member-evm", "member"));
+            let said = cli::aureole(None, &folder, ["plugin", "fuzz", &file])?.text()?;
+            assert!(!said.contains("undecided"), "{said}");
+            let said = cli::aureole(None, &folder, ["plugin", "test", &file])?.text()?;
+            assert!(said.contains(": refuted"), "{said}");
+        }
+        Ok(())
+    }
+
+    #[test]
+    fn fuzz_has_no_finding_in_the_first_party_circuits_and_counts_their_free_values()
+    -> anyhow::Result<()> {
+        let folder = tempfile::tempdir()?;
+        // What an honest prover chooses: a message, a value and its blinding, x.
+        for (name, input, free) in [
+            ("preimage", preimage_input(7), "2"),
+            ("range", range_input(), "2"),
+            ("cubic-c", json!({"x": 3}), "1"),
+        ] {
+            let file = plugin_path(name)?.display().to_string();
+            fs::write(folder.path().join("input.json"), input.to_string())?;
+            let fuzz = |free| {
+                let line = [
+                    "plugin",
+                    "fuzz",
+                    &file,
+                    "--input",
+                    "input.json",
+                    "--free",
+                    free,
+                    // `cubic-c` reads an x of 64 bits, and its statement is about any element.
+                    "--accept",
+                    "`/x` + 2^64",
+                ];
+                cli::aureole(None, folder.path(), line)
+            };
+            let ran = fuzz(free)?;
+            assert_eq!(ran.code, Some(0), "{name}: {}{}", ran.stdout, ran.stderr);
+            assert!(ran.stdout.contains("nothing suspicious"), "{}", ran.stdout);
+            assert!(!ran.stdout.contains("not reached"), "{}", ran.stdout);
+            let ran = fuzz("0")?;
+            assert_eq!(ran.code, Some(1), "{name}: {}{}", ran.stdout, ran.stderr);
+            let words = format!("SUSPICIOUS: {free} directions are free, 0 expected: a");
+            assert!(ran.stdout.contains(&words), "{}", ran.stdout);
+        }
+        Ok(())
+    }
+
+    #[test]
+    fn fuzz_of_a_large_circuit_keeps_to_its_time_and_says_what_it_left_out() -> anyhow::Result<()> {
+        let folder = tempfile::tempdir()?;
+        let file = plugin_path("merkle")?.display().to_string();
+        fs::write(folder.path().join("input.json"), merkle_input().to_string())?;
+        let names = Path::new(env!("CARGO_MANIFEST_DIR")).join("../plugins/merkle/audit.toml");
+        fs::copy(names, folder.path().join("audit.toml"))?;
+        let fuzz = |time| {
+            let line = [
+                "--output",
+                "json",
+                "plugin",
+                "fuzz",
+                &file,
+                "--input",
+                "input.json",
+                "--time",
+                time,
+            ];
+            let ran = cli::aureole(None, folder.path(), line)?;
+            assert_eq!(ran.code, Some((time == "0").into()), "{}", ran.stderr);
+            anyhow::Ok(serde_json::from_str::<Value>(&ran.stdout)?)
+        };
+        let (hurried, whole) = (fuzz("0")?, fuzz("60")?);
+        assert!(hurried["unseen"].as_u64() > Some(1000), "{hurried}");
+        assert_eq!(
+            [&hurried["finished"], &hurried["suspicious"]],
+            [false, true]
+        );
+        assert_eq!(whole["unseen"], 0, "{whole}");
+        assert_eq!(whole["suspicious"], false, "{whole}");
+        Ok(())
+    }
 }

@@ -52,31 +52,6 @@ async fn a_prover_gets_the_arithmetic_that_log_and_metrics_name_and_no_credentia
 }
 
 #[tokio::test]
-async fn a_node_whose_log_is_not_read_drops_lines_proves_and_stops() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let pipe = folder.path().join("log").display().to_string();
-    // The node holds both ends of the pipe, and reads neither.
-    let through = ["sh", "-c", r#"mkfifo "$0" && exec "$@" 2<> "$0""#, &pipe];
-    let mut node = proving("[metrics]\nlisten = \"127.0.0.1:0\"\n", &through).await?;
-    let client = node.client()?;
-    let base = node.metrics_url()?.trim_end_matches("/metrics").to_owned();
-    eventually("a dropped line", || async {
-        // Each refused request writes a line.
-        for _ in 0..500 {
-            aureole_tests::http::get(node.url(), "/api/v1/unknown")?;
-        }
-        let page = String::from_utf8(aureole_tests::http::get(&base, "/metrics")?.body)?;
-        let mut lines = page.lines();
-        let dropped = lines.find_map(|line| line.strip_prefix("aureole_log_lines_dropped_total "));
-        Ok(dropped.filter(|count| *count != "0").map(drop))
-    })
-    .await?;
-    let task = client.submit_to("preimage", &preimage_input(2)).await?;
-    node.done(&task.id).await?;
-    node.stop(aureole_tests::PATIENCE)
-}
-
-#[tokio::test]
 async fn a_node_whose_dns_server_never_answers_proves_names_what_is_down_and_stops()
 -> anyhow::Result<()> {
     Need::Mount.require()?;
@@ -104,4 +79,34 @@ async fn a_node_whose_dns_server_never_answers_proves_names_what_is_down_and_sto
     server.set_nonblocking(true)?;
     assert!(server.recv(&mut [0; 512]).is_ok(), "no name was looked up");
     node.stop(Duration::from_secs(60))
+}
+
+mod suite_node {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_node_whose_log_is_not_read_drops_lines_proves_and_stops() -> anyhow::Result<()> {
+        let folder = tempfile::tempdir()?;
+        let pipe = folder.path().join("log").display().to_string();
+        // The node holds both ends of the pipe, and reads neither.
+        let through = ["sh", "-c", r#"mkfifo "$0" && exec "$@" 2<> "$0""#, &pipe];
+        let mut node = proving("[metrics]\nlisten = \"127.0.0.1:0\"\n", &through).await?;
+        let client = node.client()?;
+        let base = node.metrics_url()?.trim_end_matches("/metrics").to_owned();
+        eventually("a dropped line", || async {
+            // Each refused request writes a line.
+            for _ in 0..500 {
+                aureole_tests::http::get(node.url(), "/api/v1/unknown")?;
+            }
+            let page = String::from_utf8(aureole_tests::http::get(&base, "/metrics")?.body)?;
+            let mut lines = page.lines();
+            let dropped =
+                lines.find_map(|line| line.strip_prefix("aureole_log_lines_dropped_total "));
+            Ok(dropped.filter(|count| *count != "0").map(drop))
+        })
+        .await?;
+        let task = client.submit_to("preimage", &preimage_input(2)).await?;
+        node.done(&task.id).await?;
+        node.stop(aureole_tests::PATIENCE)
+    }
 }

@@ -121,27 +121,6 @@ async fn a_default_circuits_lints_appear_in_the_plugins_record() -> anyhow::Resu
 }
 
 #[tokio::test]
-async fn a_storm_of_parameters_leaves_the_neighbour_proving() -> anyhow::Result<()> {
-    let node = node().await?;
-    node.upload(Constant::new("storm", multiply().0, multiply().1).build())
-        .await?;
-    let neighbour = Neighbour::of(&node);
-    let mut circuits = BTreeSet::new();
-    for number in 0..200 {
-        let body = json!({"plugin": "storm", "params": {"n": number}}).to_string();
-        let answer = http::post_json(node.url(), "/api/v1/circuits", &body)?;
-        assert!([201, 202].contains(&answer.status), "{}", answer.json()?);
-        circuits.extend(answer.json()?["id"].as_str().map(str::to_owned));
-    }
-    assert_eq!(circuits.len(), 200);
-    let last = circuits.iter().next_back().cloned().unwrap_or_default();
-    let shown = http::get(node.url(), &format!("/api/v1/circuits/{last}?wait=60s"))?.json()?;
-    assert_eq!(shown["state"], "ready", "{shown}");
-    assert!(neighbour.done()? > 0);
-    is_unharmed(&node)
-}
-
-#[tokio::test]
 async fn a_new_version_with_another_key_leaves_the_old_one_as_it_was() -> anyhow::Result<()> {
     let node = node().await?;
     let (circuit, witness) = multiply();
@@ -171,4 +150,29 @@ async fn a_new_version_with_another_key_leaves_the_old_one_as_it_was() -> anyhow
         before.key_digest
     );
     is_unharmed(&node)
+}
+
+mod suite_node {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_storm_of_parameters_leaves_the_neighbour_proving() -> anyhow::Result<()> {
+        let node = node().await?;
+        node.upload(Constant::new("storm", multiply().0, multiply().1).build())
+            .await?;
+        let neighbour = Neighbour::of(&node);
+        let mut circuits = BTreeSet::new();
+        for number in 0..200 {
+            let body = json!({"plugin": "storm", "params": {"n": number}}).to_string();
+            let answer = http::post_json(node.url(), "/api/v1/circuits", &body)?;
+            assert!([201, 202].contains(&answer.status), "{}", answer.json()?);
+            circuits.extend(answer.json()?["id"].as_str().map(str::to_owned));
+        }
+        assert_eq!(circuits.len(), 200);
+        let last = circuits.iter().next_back().cloned().unwrap_or_default();
+        let shown = http::get(node.url(), &format!("/api/v1/circuits/{last}?wait=60s"))?.json()?;
+        assert_eq!(shown["state"], "ready", "{shown}");
+        assert!(neighbour.done()? > 0);
+        is_unharmed(&node)
+    }
 }

@@ -42,27 +42,6 @@ async fn every_attacking_plugin_ends_its_task_by_its_code_beside_a_neighbour_who
 }
 
 #[tokio::test]
-async fn a_plugin_that_never_ends_is_stopped_after_its_processor_time_and_its_neighbour_is_not()
--> anyhow::Result<()> {
-    let node = node().await?;
-    let endless = attacks()
-        .into_iter()
-        .find(|attack| attack.endless)
-        .ok_or_else(|| anyhow::anyhow!("no attack is endless"))?;
-    node.upload(endless.build()).await?;
-    let neighbour = Neighbour::of(&node);
-    let (status, answer) = attacked(&node, &endless)?;
-    assert_eq!(
-        (status, answer["code"].as_str()),
-        (422, Some("plugin.timeout")),
-        "{answer}"
-    );
-    // It had one of two slots for fifteen seconds at the least; the neighbour had the other.
-    assert!(neighbour.done()? >= 3);
-    is_unharmed(&node)
-}
-
-#[tokio::test]
 async fn parameters_outside_their_schema_never_reach_the_plugin() -> anyhow::Result<()> {
     let node = node().await?;
     let mut plugin = Constant::new("strict", multiply().0, multiply().1);
@@ -143,4 +122,29 @@ async fn a_check_against_a_costly_schema_ends_at_its_limit_and_the_next_one_work
         "{answer}"
     );
     is_unharmed(&node)
+}
+
+mod suite_node {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_plugin_that_never_ends_is_stopped_after_its_processor_time_and_its_neighbour_is_not()
+    -> anyhow::Result<()> {
+        let node = node().await?;
+        let endless = attacks()
+            .into_iter()
+            .find(|attack| attack.endless)
+            .ok_or_else(|| anyhow::anyhow!("no attack is endless"))?;
+        node.upload(endless.build()).await?;
+        let neighbour = Neighbour::of(&node);
+        let (status, answer) = attacked(&node, &endless)?;
+        assert_eq!(
+            (status, answer["code"].as_str()),
+            (422, Some("plugin.timeout")),
+            "{answer}"
+        );
+        // It had one of two slots for fifteen seconds at the least; the neighbour had the other.
+        assert!(neighbour.done()? >= 3);
+        is_unharmed(&node)
+    }
 }

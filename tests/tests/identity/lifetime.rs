@@ -109,73 +109,6 @@ async fn an_untouched_cluster_proves_on_day_400_and_after_restarts_until_its_ten
     Ok(())
 }
 
-#[tokio::test]
-async fn an_expired_certificate_of_the_api_stops_only_the_api_until_new_files_come()
--> anyhow::Result<()> {
-    let site = Site::new("")?;
-    keep_first_certificate(&site.folder.path().join("D/coordinator-1/tls/api.pem"))?;
-    site.day(400)?;
-    let _coordinator = site.serve("coordinator-1")?;
-    site.succeeds("cluster status").await?;
-    let refused = site
-        .run("plugin list")
-        .err()
-        .context("the API was trusted")?;
-    ensure!(format!("{refused:#}").contains("expired"), "{refused:#}");
-    site.run("cluster certificate --dir D --role coordinator --name coordinator-1 -o D/coordinator-1/tls")?;
-    site.succeeds("plugin list").await.map(drop)
-}
-
-#[tokio::test]
-async fn the_authority_is_replaced_on_day_400_although_the_operators_copies_have_expired()
--> anyhow::Result<()> {
-    let site = Site::new(" --enrol")?;
-    // The processes run in `D`, which stands for their machines. The operator's folder is `safe`.
-    let [machines, safe] = ["D", "safe"].map(|name| site.folder.path().join(name));
-    let authority = Authority::load(&machines)?;
-    let processes = [
-        (Role::Coordinator, "coordinator-1"),
-        (Role::Worker, "worker-1"),
-    ];
-    for (role, name) in processes {
-        // As releases up to 0.1.4 made them.
-        let identity = authority.issue_for(role, name, Duration::from_secs(365 * 86_400))?;
-        identity.store(&machines.join(name).join("tls"))?;
-    }
-    let copied = Command::new("cp")
-        .arg("-a")
-        .args([&machines, &safe])
-        .status()?;
-    ensure!(copied.success());
-    let start = || anyhow::Ok([site.serve("coordinator-1")?, site.serve("worker-1")?]);
-    let mut running = start()?;
-    fs::write(
-        site.folder.path().join("preimage.wasm"),
-        plugin("preimage")?,
-    )?;
-    site.succeeds("plugin upload preimage.wasm").await?;
-    site.day(250)?;
-    for (_, name) in processes {
-        let read = |folder: &Path| fs::read(folder.join(name).join("tls/node.pem"));
-        let is_renewed = || async { Ok((read(&machines)? != read(&safe)?).then_some(())) };
-        eventually("a process to renew its certificate", is_renewed).await?;
-    }
-    site.day(400)?;
-    for step in ["new", "renew", "drop"] {
-        let line = format!("--output json cluster authority {step} --dir safe");
-        let said: serde_json::Value = serde_json::from_str(&site.succeeds(&line).await?)?;
-        drop(running);
-        for file in said["files"].as_array().context("no files")? {
-            let file = Path::new(file.as_str().context("no path")?).strip_prefix("safe")?;
-            fs::copy(safe.join(file), machines.join(file))?;
-        }
-        running = start()?;
-        site.succeeds("plugin list").await.context(step)?;
-        site.run("prove preimage --example").context(step)?;
-    }
-    Ok(())
-}
-
 #[test]
 fn an_api_without_tls_listens_beyond_loopback_only_when_that_is_allowed() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
@@ -192,4 +125,75 @@ fn an_api_without_tls_listens_beyond_loopback_only_when_that_is_allowed() -> any
         ensure!(!folder.path().join("D").exists(), "something was written");
     }
     init("0.0.0.0:8080 --allow-plain-http")?.text().map(drop)
+}
+
+mod suite_identity {
+    use super::*;
+
+    #[tokio::test]
+    async fn an_expired_certificate_of_the_api_stops_only_the_api_until_new_files_come()
+    -> anyhow::Result<()> {
+        let site = Site::new("")?;
+        keep_first_certificate(&site.folder.path().join("D/coordinator-1/tls/api.pem"))?;
+        site.day(400)?;
+        let _coordinator = site.serve("coordinator-1")?;
+        site.succeeds("cluster status").await?;
+        let refused = site
+            .run("plugin list")
+            .err()
+            .context("the API was trusted")?;
+        ensure!(format!("{refused:#}").contains("expired"), "{refused:#}");
+        site.run("cluster certificate --dir D --role coordinator --name coordinator-1 -o D/coordinator-1/tls")?;
+        site.succeeds("plugin list").await.map(drop)
+    }
+
+    #[tokio::test]
+    async fn the_authority_is_replaced_on_day_400_although_the_operators_copies_have_expired()
+    -> anyhow::Result<()> {
+        let site = Site::new(" --enrol")?;
+        // The processes run in `D`, which stands for their machines. The operator's folder is `safe`.
+        let [machines, safe] = ["D", "safe"].map(|name| site.folder.path().join(name));
+        let authority = Authority::load(&machines)?;
+        let processes = [
+            (Role::Coordinator, "coordinator-1"),
+            (Role::Worker, "worker-1"),
+        ];
+        for (role, name) in processes {
+            // As releases up to 0.1.4 made them.
+            let identity = authority.issue_for(role, name, Duration::from_secs(365 * 86_400))?;
+            identity.store(&machines.join(name).join("tls"))?;
+        }
+        let copied = Command::new("cp")
+            .arg("-a")
+            .args([&machines, &safe])
+            .status()?;
+        ensure!(copied.success());
+        let start = || anyhow::Ok([site.serve("coordinator-1")?, site.serve("worker-1")?]);
+        let mut running = start()?;
+        fs::write(
+            site.folder.path().join("preimage.wasm"),
+            plugin("preimage")?,
+        )?;
+        site.succeeds("plugin upload preimage.wasm").await?;
+        site.day(250)?;
+        for (_, name) in processes {
+            let read = |folder: &Path| fs::read(folder.join(name).join("tls/node.pem"));
+            let is_renewed = || async { Ok((read(&machines)? != read(&safe)?).then_some(())) };
+            eventually("a process to renew its certificate", is_renewed).await?;
+        }
+        site.day(400)?;
+        for step in ["new", "renew", "drop"] {
+            let line = format!("--output json cluster authority {step} --dir safe");
+            let said: serde_json::Value = serde_json::from_str(&site.succeeds(&line).await?)?;
+            drop(running);
+            for file in said["files"].as_array().context("no files")? {
+                let file = Path::new(file.as_str().context("no path")?).strip_prefix("safe")?;
+                fs::copy(safe.join(file), machines.join(file))?;
+            }
+            running = start()?;
+            site.succeeds("plugin list").await.context(step)?;
+            site.run("prove preimage --example").context(step)?;
+        }
+        Ok(())
+    }
 }

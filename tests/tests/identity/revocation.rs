@@ -202,33 +202,6 @@ async fn a_revoked_token_gives_no_more_certificates_and_takes_its_own_along() ->
     revokes_the_token(&mut cluster).await
 }
 
-#[tokio::test]
-#[ignore = "builds the released program, unless AUREOLE_RELEASED names it"]
-async fn an_upgrade_keeps_the_released_programs_certificates_and_can_revoke_its_token()
--> anyhow::Result<()> {
-    let layout = Layout {
-        program: Some(released_binary()?),
-        ..Layout::default()
-    };
-    let mut cluster = enrolling(layout).await?;
-    join_by_token(&mut cluster, "w2").await?;
-    // The workers keep the released program.
-    for name in cluster.coordinators() {
-        let server = cluster.server_mut(&name)?;
-        server.stop(PATIENCE)?;
-        server.switch_to(None);
-        cluster.start_server(&name)?;
-        cluster.ready().await?;
-        proves(&cluster).await?;
-    }
-    eventually("the ledger to know the worker's token", || async {
-        let is_known = |it: &serde_json::Value| it["workers"][0] == "w2" && it["token"].is_string();
-        Ok(certificates(&cluster)?.iter().any(is_known).then_some(()))
-    })
-    .await?;
-    revokes_the_token(&mut cluster).await
-}
-
 /// Revokes the token with which `w2` has joined.
 async fn revokes_the_token(cluster: &mut Cluster) -> anyhow::Result<()> {
     joined(cluster, &["w1", "w2"]).await?;
@@ -241,4 +214,36 @@ async fn revokes_the_token(cluster: &mut Cluster) -> anyhow::Result<()> {
     let again = cli::run(&mut with_token(cluster, "w2")?)?;
     ensure!(again.stderr.contains("the token is revoked"), "{again:?}");
     proves(cluster).await
+}
+
+mod suite_upgrade {
+    use super::*;
+
+    #[tokio::test]
+    #[ignore = "builds the released program, unless AUREOLE_RELEASED names it"]
+    async fn an_upgrade_keeps_the_released_programs_certificates_and_can_revoke_its_token()
+    -> anyhow::Result<()> {
+        let layout = Layout {
+            program: Some(released_binary()?),
+            ..Layout::default()
+        };
+        let mut cluster = enrolling(layout).await?;
+        join_by_token(&mut cluster, "w2").await?;
+        // The workers keep the released program.
+        for name in cluster.coordinators() {
+            let server = cluster.server_mut(&name)?;
+            server.stop(PATIENCE)?;
+            server.switch_to(None);
+            cluster.start_server(&name)?;
+            cluster.ready().await?;
+            proves(&cluster).await?;
+        }
+        eventually("the ledger to know the worker's token", || async {
+            let is_known =
+                |it: &serde_json::Value| it["workers"][0] == "w2" && it["token"].is_string();
+            Ok(certificates(&cluster)?.iter().any(is_known).then_some(()))
+        })
+        .await?;
+        revokes_the_token(&mut cluster).await
+    }
 }

@@ -41,19 +41,6 @@ fn a_plugin_that_begins_in_a_workspace_says_how_the_workspace_goes_on() -> anyho
 }
 
 #[test]
-fn a_plugin_may_have_the_name_of_a_package_that_it_is_built_with() -> anyhow::Result<()> {
-    let author = Author::of("digest", None)?;
-    let lock = fs::read_to_string(author.path().join("digest/Cargo.lock"))?;
-    assert!(
-        lock.contains("name = \"digest\""),
-        "another name is needed here"
-    );
-    let built = author.json(&["plugin", "build", "digest"])?;
-    assert_eq!(built["package"], "digest", "{built}");
-    Ok(())
-}
-
-#[test]
 fn a_program_may_depend_on_two_plugins() -> anyhow::Result<()> {
     let author = Author::new(None)?;
     for plugin in ["one", "two"] {
@@ -68,25 +55,43 @@ fn a_program_may_depend_on_two_plugins() -> anyhow::Result<()> {
     Ok(())
 }
 
-#[test]
-fn a_copy_of_a_first_party_plugin_proves_its_example_under_its_own_name() -> anyhow::Result<()> {
-    let author = Author::new(None)?;
-    let sdk = checkout()?.display().to_string();
-    for original in ["merkle", "range", "member"] {
-        let name = format!("my-{original}");
-        author
-            .run(&["plugin", "new", &name, "--from", original, "--sdk", &sdk])?
-            .text()?;
-        let tested = author.run(&["plugin", "test", &name])?.text()?;
-        assert!(tested.contains("1 of 1 "), "{tested}");
-        // The copy's workflow also runs these two.
-        author.run(&["plugin", "fuzz", &name])?.text()?;
-        let pin = format!("{name}/key.digest");
-        author
-            .run(&["plugin", "check", &name, "--pinned", &pin])?
-            .text()?;
-        let source = fs::read_to_string(author.path().join(&name).join("src/plugin.rs"))?;
-        assert!(source.contains(&format!("\"{name}\"")), "{source}");
+mod suite_kit {
+    use super::*;
+
+    #[test]
+    fn a_plugin_may_have_the_name_of_a_package_that_it_is_built_with() -> anyhow::Result<()> {
+        let author = Author::of("digest", None)?;
+        let lock = fs::read_to_string(author.path().join("digest/Cargo.lock"))?;
+        assert!(
+            lock.contains("name = \"digest\""),
+            "another name is needed here"
+        );
+        let built = author.json(&["plugin", "build", "digest"])?;
+        assert_eq!(built["package"], "digest", "{built}");
+        Ok(())
     }
-    Ok(())
+
+    #[test]
+    fn a_copy_of_a_first_party_plugin_proves_its_example_under_its_own_name() -> anyhow::Result<()>
+    {
+        let author = Author::new(None)?;
+        let sdk = checkout()?.display().to_string();
+        for original in ["merkle", "range", "member"] {
+            let name = format!("my-{original}");
+            author
+                .run(&["plugin", "new", &name, "--from", original, "--sdk", &sdk])?
+                .text()?;
+            let tested = author.run(&["plugin", "test", &name])?.text()?;
+            assert!(tested.contains("1 of 1 "), "{tested}");
+            // The copy's workflow also runs these two.
+            author.run(&["plugin", "fuzz", &name])?.text()?;
+            let pin = format!("{name}/key.digest");
+            author
+                .run(&["plugin", "check", &name, "--pinned", &pin])?
+                .text()?;
+            let source = fs::read_to_string(author.path().join(&name).join("src/plugin.rs"))?;
+            assert!(source.contains(&format!("\"{name}\"")), "{source}");
+        }
+        Ok(())
+    }
 }

@@ -19,37 +19,6 @@ pub(crate) fn worked_example(page: &str) -> anyhow::Result<String> {
     Ok(script.to_owned())
 }
 
-#[tokio::test]
-async fn the_guides_worked_example_ends_with_a_proof_from_a_node() -> anyhow::Result<()> {
-    let node = Node::start()?;
-    let author = Author::new(Some(node.url()))?;
-    author.write("guide.sh", &worked_example("tutorial.md")?)?;
-    let said = ran(author
-        .program(Path::new("/bin/sh"))?
-        .args(["-eu", "guide.sh"]))?
-    .text()?;
-    for word in [
-        "a node with default limits takes it",
-        "6 of 6 examples as expected\n",
-        "circles@0.1.0  ready",
-        "signer",
-    ] {
-        assert!(said.contains(word), "no {word:?} in {said}");
-    }
-    let verdicts = said.lines().filter(|line| *line == "valid").count();
-    assert_eq!(verdicts, 2, "{said}");
-    let plugin = node
-        .client()?
-        .plugin("circles", std::time::Duration::ZERO)
-        .await?;
-    assert!(
-        plugin
-            .signer
-            .is_some_and(|signer| signer.starts_with("ed25519:"))
-    );
-    Ok(())
-}
-
 #[test]
 fn the_tutorials_reader_forgets_a_copy_forges_a_proof_mends_it_and_uploads() -> anyhow::Result<()> {
     let node = Node::start()?;
@@ -198,25 +167,6 @@ fn a_test_fails_for_an_entry_of_the_plugins_examples_that_is_out_of_date() -> an
     Ok(())
 }
 
-#[tokio::test]
-async fn the_tutorials_plugin_proves_in_the_manuals_vite_application_under_a_nodes_key()
--> anyhow::Result<()> {
-    let (node, author) = (Node::start()?, Author::of("circles", None)?);
-    let component = author.path().join("circles.wasm").display().to_string();
-    author
-        .run(&["plugin", "build", "circles", "-o", &component])?
-        .text()?;
-    node.upload(fs::read(&component)?).await?;
-    let key = node
-        .circuit("circles", json!({"factors": 3}))
-        .await?
-        .key_digest;
-    Application::new(&[])?.run(
-        Some(&node),
-        &["manual.mjs", &component, &key.context("no key")?],
-    )
-}
-
 #[test]
 fn a_check_lists_what_a_node_looks_at() -> anyhow::Result<()> {
     let author = Author::of("circles", None)?;
@@ -281,4 +231,62 @@ fn an_example_is_proved_by_name_with_its_parameters() -> anyhow::Result<()> {
         unknown.stderr
     );
     Ok(())
+}
+
+mod suite_main {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_guides_worked_example_ends_with_a_proof_from_a_node() -> anyhow::Result<()> {
+        let node = Node::start()?;
+        let author = Author::new(Some(node.url()))?;
+        author.write("guide.sh", &worked_example("tutorial.md")?)?;
+        let said = ran(author
+            .program(Path::new("/bin/sh"))?
+            .args(["-eu", "guide.sh"]))?
+        .text()?;
+        for word in [
+            "a node with default limits takes it",
+            "6 of 6 examples as expected\n",
+            "circles@0.1.0  ready",
+            "signer",
+        ] {
+            assert!(said.contains(word), "no {word:?} in {said}");
+        }
+        let verdicts = said.lines().filter(|line| *line == "valid").count();
+        assert_eq!(verdicts, 2, "{said}");
+        let plugin = node
+            .client()?
+            .plugin("circles", std::time::Duration::ZERO)
+            .await?;
+        assert!(
+            plugin
+                .signer
+                .is_some_and(|signer| signer.starts_with("ed25519:"))
+        );
+        Ok(())
+    }
+}
+
+mod suite_browser {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_tutorials_plugin_proves_in_the_manuals_vite_application_under_a_nodes_key()
+    -> anyhow::Result<()> {
+        let (node, author) = (Node::start()?, Author::of("circles", None)?);
+        let component = author.path().join("circles.wasm").display().to_string();
+        author
+            .run(&["plugin", "build", "circles", "-o", &component])?
+            .text()?;
+        node.upload(fs::read(&component)?).await?;
+        let key = node
+            .circuit("circles", json!({"factors": 3}))
+            .await?
+            .key_digest;
+        Application::new(&[])?.run(
+            Some(&node),
+            &["manual.mjs", &component, &key.context("no key")?],
+        )
+    }
 }

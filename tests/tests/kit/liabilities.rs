@@ -104,66 +104,6 @@ fn a_second_run_proves_only_what_is_missing_and_refuses_a_changed_list() -> anyh
     Ok(())
 }
 
-#[test]
-fn page_and_package_verify_a_customers_file_and_one_for_ethereum_while_the_node_is_stopped()
--> anyhow::Result<()> {
-    let (mut node, custodian, _) = follow(PAGE, "worked example", false)?;
-    let (folder, scripts) = (
-        custodian.path(),
-        checkout()?.join("host/verify/verifier/tests"),
-    );
-    for vector in fs::read_dir(checkout()?.join("host/verify/tests/vectors"))? {
-        let vector = vector?;
-        fs::copy(vector.path(), folder.join(vector.file_name()))?;
-    }
-    fs::copy(folder.join(ADA), folder.join("customer.json"))?;
-    aureole(
-        &custodian,
-        "prove preimage-evm --example --file ethereum.json",
-    )?
-    .text()?;
-    aureole(&custodian, "prove range --example --file carried.html")?.text()?;
-    let identity = aureole(&custodian, "member identity ada.secret")?.text()?;
-    fs::write(folder.join("members.txt"), identity)?;
-    for name in ["ballot", "ballot-again"] {
-        let group =
-            format!("member group members.txt -o {name} --question Tea? --option Yes --option No");
-        aureole(&custodian, &group)?.text()?;
-        fs::copy(
-            folder.join(name).join("ballot.json"),
-            folder.join(format!("{name}.json")),
-        )?;
-    }
-    aureole(
-        &custodian,
-        "member vote ada.secret --ballot ballot.json --option No --file vote.json",
-    )?
-    .text()?;
-    save_page(&node, folder)?;
-    node.stop(Duration::from_secs(60))?;
-
-    let (program, browser) = (Need::Node.require()?, Need::Browser.require()?);
-    let mut page = Command::new(&program);
-    page.args([
-        scripts.join("page.mjs"),
-        browser.clone(),
-        Need::Browser.folder(),
-    ]);
-    run(page
-        .arg(folder)
-        .arg(checkout()?.join("target/pictures/verify")))?;
-
-    install_package(folder)?;
-    let sites = [scripts.join("sites.mjs"), browser, Need::Browser.folder()];
-    run(Command::new(&program).args(sites).arg(folder))?;
-    for name in ["package.mjs", "workers.mjs"] {
-        let script = folder.join(name);
-        fs::copy(scripts.join(name), &script)?;
-        run(Command::new(&program).arg(script).arg(folder))?;
-    }
-    Ok(())
-}
-
 /// Saves the verifier's page.
 fn save_page(node: &Node, folder: &Path) -> anyhow::Result<()> {
     let page = http::get(node.url(), "/verify")?;
@@ -183,4 +123,69 @@ fn install_package(folder: &Path) -> anyhow::Result<()> {
     // It has the module as a file and as a script. A page loads one, and `sites.mjs` limits that to 1.25 MB.
     assert!(fs::metadata(&tarball)?.len() <= 2_500_000);
     npm("install --no-audit", &tarball)
+}
+
+mod suite_modules {
+    use super::*;
+
+    #[test]
+    fn page_and_package_verify_a_customers_file_and_one_for_ethereum_while_the_node_is_stopped()
+    -> anyhow::Result<()> {
+        let (mut node, custodian, _) = follow(PAGE, "worked example", false)?;
+        let (folder, scripts) = (
+            custodian.path(),
+            checkout()?.join("host/verify/verifier/tests"),
+        );
+        for vector in fs::read_dir(checkout()?.join("host/verify/tests/vectors"))? {
+            let vector = vector?;
+            fs::copy(vector.path(), folder.join(vector.file_name()))?;
+        }
+        fs::copy(folder.join(ADA), folder.join("customer.json"))?;
+        aureole(
+            &custodian,
+            "prove preimage-evm --example --file ethereum.json",
+        )?
+        .text()?;
+        aureole(&custodian, "prove range --example --file carried.html")?.text()?;
+        let identity = aureole(&custodian, "member identity ada.secret")?.text()?;
+        fs::write(folder.join("members.txt"), identity)?;
+        for name in ["ballot", "ballot-again"] {
+            let group = format!(
+                "member group members.txt -o {name} --question Tea? --option Yes --option No"
+            );
+            aureole(&custodian, &group)?.text()?;
+            fs::copy(
+                folder.join(name).join("ballot.json"),
+                folder.join(format!("{name}.json")),
+            )?;
+        }
+        aureole(
+            &custodian,
+            "member vote ada.secret --ballot ballot.json --option No --file vote.json",
+        )?
+        .text()?;
+        save_page(&node, folder)?;
+        node.stop(Duration::from_secs(60))?;
+
+        let (program, browser) = (Need::Node.require()?, Need::Browser.require()?);
+        let mut page = Command::new(&program);
+        page.args([
+            scripts.join("page.mjs"),
+            browser.clone(),
+            Need::Browser.folder(),
+        ]);
+        run(page
+            .arg(folder)
+            .arg(checkout()?.join("target/pictures/verify")))?;
+
+        install_package(folder)?;
+        let sites = [scripts.join("sites.mjs"), browser, Need::Browser.folder()];
+        run(Command::new(&program).args(sites).arg(folder))?;
+        for name in ["package.mjs", "workers.mjs"] {
+            let script = folder.join(name);
+            fs::copy(scripts.join(name), &script)?;
+            run(Command::new(&program).arg(script).arg(folder))?;
+        }
+        Ok(())
+    }
 }

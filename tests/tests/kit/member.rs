@@ -87,59 +87,6 @@ fn election() -> anyhow::Result<(Author, Value, String)> {
 }
 
 #[test]
-fn a_ballots_tally_leaves_out_other_ballots_unknown_options_and_conflicting_votes()
--> anyhow::Result<()> {
-    let (author, mut swapped, scope) = election()?;
-    swapped["options"] = json!(["No", "Yes"]);
-    author.write("swapped.json", &swapped.to_string())?;
-    shell(
-        &author,
-        &format!(
-            "vote() {{ aureole member vote $1 --ballot $2.json --option $3 --file votes/$4.json; }}
-             vote eve group/ballot no 1; cp votes/1.json votes/2.json
-             vote bob group/ballot Yes 3; vote bob group/ballot No 4; vote ada swapped No 5
-             aureole member vote ada --group group --scope {scope} --message 3 --file votes/6.json
-             aureole verify votes/1.json --published group/ballot.json --expect scope={scope}"
-        ),
-    )?;
-    for (vote, published, code, words) in [
-        (1, "group/ballot.json", 0, "has the published values"),
-        (1, "group", 0, "has the published values"),
-        (1, "swapped.json", 1, "`scope` is"),
-        (5, "group/ballot.json", 1, "`scope` is"),
-        (5, "group", 1, "`scope` is"),
-        (5, "group/published.json", 1, "but no vote"),
-        (6, "group/ballot.json", 1, "no option 3"),
-    ] {
-        let told = author.run(&[
-            "verify",
-            &format!("votes/{vote}.json"),
-            "--published",
-            published,
-        ])?;
-        let said = told.stdout + &told.stderr;
-        assert!(
-            told.code == Some(code) && said.contains(words),
-            "{vote}, {published}: {said}"
-        );
-    }
-    let tally = author.json(&["member", "tally", "votes", "--ballot", "group/ballot.json"])?;
-    let options = json!([{"name": "Yes", "votes": 0}, {"name": "No", "votes": 1}]);
-    assert_eq!(tally["options"], options, "{tally}");
-    let causes = [
-        "voted in votes/1.json",
-        "another option",
-        "another option",
-        "scope",
-        "no option 3",
-    ];
-    for (at, cause) in causes.into_iter().enumerate() {
-        assert!(tally["left_out"][at].to_string().contains(cause), "{tally}");
-    }
-    Ok(())
-}
-
-#[test]
 fn a_ballot_keeps_its_scope_in_any_encoding_and_loses_it_with_any_change() -> anyhow::Result<()> {
     let (author, ballot, scope) = election()?;
     let input = |ballot: &Value| {
@@ -286,4 +233,61 @@ fn the_organiser_is_warned_of_a_commitment_that_lost_a_digit() -> anyhow::Result
         assert!(output.contains("warning: line 2: fewer than"), "{output}");
     }
     Ok(())
+}
+
+mod suite_kit {
+    use super::*;
+
+    #[test]
+    fn a_ballots_tally_leaves_out_other_ballots_unknown_options_and_conflicting_votes()
+    -> anyhow::Result<()> {
+        let (author, mut swapped, scope) = election()?;
+        swapped["options"] = json!(["No", "Yes"]);
+        author.write("swapped.json", &swapped.to_string())?;
+        shell(
+            &author,
+            &format!(
+            "vote() {{ aureole member vote $1 --ballot $2.json --option $3 --file votes/$4.json; }}
+             vote eve group/ballot no 1; cp votes/1.json votes/2.json
+             vote bob group/ballot Yes 3; vote bob group/ballot No 4; vote ada swapped No 5
+             aureole member vote ada --group group --scope {scope} --message 3 --file votes/6.json
+             aureole verify votes/1.json --published group/ballot.json --expect scope={scope}"
+        ),
+        )?;
+        for (vote, published, code, words) in [
+            (1, "group/ballot.json", 0, "has the published values"),
+            (1, "group", 0, "has the published values"),
+            (1, "swapped.json", 1, "`scope` is"),
+            (5, "group/ballot.json", 1, "`scope` is"),
+            (5, "group", 1, "`scope` is"),
+            (5, "group/published.json", 1, "but no vote"),
+            (6, "group/ballot.json", 1, "no option 3"),
+        ] {
+            let told = author.run(&[
+                "verify",
+                &format!("votes/{vote}.json"),
+                "--published",
+                published,
+            ])?;
+            let said = told.stdout + &told.stderr;
+            assert!(
+                told.code == Some(code) && said.contains(words),
+                "{vote}, {published}: {said}"
+            );
+        }
+        let tally = author.json(&["member", "tally", "votes", "--ballot", "group/ballot.json"])?;
+        let options = json!([{"name": "Yes", "votes": 0}, {"name": "No", "votes": 1}]);
+        assert_eq!(tally["options"], options, "{tally}");
+        let causes = [
+            "voted in votes/1.json",
+            "another option",
+            "another option",
+            "scope",
+            "no option 3",
+        ];
+        for (at, cause) in causes.into_iter().enumerate() {
+            assert!(tally["left_out"][at].to_string().contains(cause), "{tally}");
+        }
+        Ok(())
+    }
 }

@@ -163,37 +163,6 @@ fn a_port_of_a_crate_with_snark_verifier_must_choose_its_accumulator() -> anyhow
 }
 
 #[test]
-fn a_port_begins_in_the_authors_workspace_with_the_halo2_that_they_locked() -> anyhow::Result<()> {
-    let author = team(HALO2)?;
-    run(&author, "team", "cargo update halo2_proofs --precise 0.4.1")?;
-    let lock = fs::read(author.path().join("team/Cargo.lock"))?;
-    std::os::unix::fs::symlink(checkout()?, author.path().join("sdk"))?;
-    for (name, sdk) in [("carried", ""), ("linked", " --sdk ../sdk")] {
-        run(
-            &author,
-            "team",
-            &format!("aureole plugin new {name} --from acme{sdk}"),
-        )?;
-        let tree = run(&author, &format!("team/{name}"), "cargo tree --locked")?;
-        assert!(
-            tree.contains("halo2_proofs v0.4.1") && !tree.contains("halo2_proofs v0.4.2"),
-            "{tree}"
-        );
-    }
-    assert!(lock == fs::read(author.path().join("team/Cargo.lock"))?);
-
-    run(&author, "team", "cargo update halo2_proofs --precise 0.4.2")?;
-    let refused = author.run(&["plugin", "build", "team/carried", "--locked"])?;
-    let change = "team/Cargo.lock has halo2_proofs 0.4.2 in place of the plugin's 0.4.1";
-    assert!(
-        refused.code != Some(0) && refused.stderr.contains(change),
-        "{}",
-        refused.stderr
-    );
-    Ok(())
-}
-
-#[test]
 fn a_locked_version_that_is_too_old_for_the_sdk_stops_the_build() -> anyhow::Result<()> {
     let author = team(&format!("{HALO2}serde_json = \"1\"\n"))?;
     run(&author, "team", "cargo update --workspace")?;
@@ -309,4 +278,40 @@ fn a_built_port_proves_the_authors_statement_and_has_one_digest_in_every_folder(
         proved.stderr
     );
     proved.text().map(drop)
+}
+
+mod suite_core {
+    use super::*;
+
+    #[test]
+    fn a_port_begins_in_the_authors_workspace_with_the_halo2_that_they_locked() -> anyhow::Result<()>
+    {
+        let author = team(HALO2)?;
+        run(&author, "team", "cargo update halo2_proofs --precise 0.4.1")?;
+        let lock = fs::read(author.path().join("team/Cargo.lock"))?;
+        std::os::unix::fs::symlink(checkout()?, author.path().join("sdk"))?;
+        for (name, sdk) in [("carried", ""), ("linked", " --sdk ../sdk")] {
+            run(
+                &author,
+                "team",
+                &format!("aureole plugin new {name} --from acme{sdk}"),
+            )?;
+            let tree = run(&author, &format!("team/{name}"), "cargo tree --locked")?;
+            assert!(
+                tree.contains("halo2_proofs v0.4.1") && !tree.contains("halo2_proofs v0.4.2"),
+                "{tree}"
+            );
+        }
+        assert!(lock == fs::read(author.path().join("team/Cargo.lock"))?);
+
+        run(&author, "team", "cargo update halo2_proofs --precise 0.4.2")?;
+        let refused = author.run(&["plugin", "build", "team/carried", "--locked"])?;
+        let change = "team/Cargo.lock has halo2_proofs 0.4.2 in place of the plugin's 0.4.1";
+        assert!(
+            refused.code != Some(0) && refused.stderr.contains(change),
+            "{}",
+            refused.stderr
+        );
+        Ok(())
+    }
 }

@@ -18,18 +18,6 @@ fn follow(author: &Author, script: &str) -> anyhow::Result<()> {
 }
 
 #[test]
-fn the_first_script_needs_no_build_and_the_program_accepts_its_proof() -> anyhow::Result<()> {
-    let author = Author::new(None)?;
-    let script = checkout()?.join(block("README.md", "```sh\nnode ")?.trim());
-    let said = ran(author.program(&Need::Node.require()?)?.arg(script))?.text()?;
-    assert!(
-        said.starts_with("proof.json is valid. The prover"),
-        "{said}"
-    );
-    follow(&author, "aureole verify proof.json")
-}
-
-#[test]
 fn curl_uploads_a_plugin_submits_an_input_and_fetches_the_proof() -> anyhow::Result<()> {
     // This node has no plugins, so the proofs depend on the uploads.
     let node = Node::start()?;
@@ -64,4 +52,20 @@ fn the_tutorial_works_straight_after_the_readme() -> anyhow::Result<()> {
         &format!("{example}\naureole plugin new{own}aureole verify product-proof"),
     )?;
     follow(&author, &worked_example("tutorial.md")?)
+}
+
+mod suite_core {
+    use super::*;
+
+    #[test]
+    fn the_first_script_needs_no_build_and_the_program_accepts_its_proof() -> anyhow::Result<()> {
+        let author = Author::new(None)?;
+        let script = checkout()?.join(block("README.md", "```sh\nnode ")?.trim());
+        let said = ran(author.program(&Need::Node.require()?)?.arg(script))?.text()?;
+        assert!(
+            said.starts_with("proof.json is valid. The prover"),
+            "{said}"
+        );
+        follow(&author, "aureole verify proof.json")
+    }
 }

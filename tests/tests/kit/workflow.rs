@@ -44,56 +44,6 @@ fn run_workflow(author: &Author) -> anyhow::Result<Option<CommandOutput>> {
 }
 
 #[test]
-fn the_workflow_passes_in_a_fresh_clone_and_fails_when_the_key_changes() -> anyhow::Result<()> {
-    let author = Author::new(None)?;
-    // The tests share a target folder, so another test's crate of the same name could pass for this one.
-    author.run(&["plugin", "new", "pushed"])?.text()?;
-    let push = "cd pushed; git init -q; git add -A; \
-                git -c user.name=a -c user.email=a@example.org commit -qm first; git clone -q . ../clone";
-    ran(author.program(Path::new("bash"))?.args(["-ec", push]))?.text()?;
-    // The example is small, so optimising halo2 for `cargo test` would take minutes and save seconds.
-    let unoptimised = "[profile.dev]\ndebug = false\npackage.'*'.opt-level = 0\n";
-    fs::create_dir(author.path().join(".cargo"))?;
-    author.write(".cargo/config.toml", unoptimised)?;
-    let failed = run_workflow(&author)?.context("no program and no address")?;
-    assert!(failed.stderr.contains("AUREOLE_REPOSITORY"), "{failed:?}");
-
-    // The runner's cache has the program, which spares this test a release build.
-    let cached = author.path().join("aureole/bin");
-    fs::create_dir_all(&cached)?;
-    std::os::unix::fs::symlink(binary()?, cached.join("aureole"))?;
-    let failed = run_workflow(&author)?;
-    assert!(failed.is_none(), "{failed:?}");
-
-    author.edit(
-        "clone/src/circuit.rs",
-        "meta.create_gate(\"",
-        "meta.create_gate(\"the ",
-    )?;
-    let failed = run_workflow(&author)?.context("a renamed gate changes the key")?;
-    assert!(failed.stdout.contains("--update-pin"), "{failed:?}");
-    Ok(())
-}
-
-#[test]
-fn the_example_for_ethereum_is_pinned_by_its_circuit() -> anyhow::Result<()> {
-    let author = Author::new(None)?;
-    let sdk = checkout()?.display().to_string();
-    let new = ["plugin", "new", "onchain", "--for", "evm", "--sdk", &sdk];
-    author.run(&new)?.text()?;
-    let check = [
-        "plugin",
-        "check",
-        "onchain",
-        "--pinned",
-        "onchain/key.digest",
-    ];
-    let said = author.run(&check)?.text()?;
-    assert!(said.contains("key.digest has circuit:"), "{said}");
-    Ok(())
-}
-
-#[test]
 fn a_copy_of_a_first_party_plugin_pins_the_key_of_its_original() -> anyhow::Result<()> {
     let author = Author::new(None)?;
     for name in ["merkle", "range", "member"] {
@@ -149,4 +99,58 @@ fn a_pin_changes_only_on_request_and_never_replaces_another_file() -> anyhow::Re
     }
     assert_eq!(pin()?, "a secret");
     Ok(())
+}
+
+mod suite_kit {
+    use super::*;
+
+    #[test]
+    fn the_workflow_passes_in_a_fresh_clone_and_fails_when_the_key_changes() -> anyhow::Result<()> {
+        let author = Author::new(None)?;
+        // The tests share a target folder, so another test's crate of the same name could pass for this one.
+        author.run(&["plugin", "new", "pushed"])?.text()?;
+        let push = "cd pushed; git init -q; git add -A; \
+                git -c user.name=a -c user.email=a@example.org commit -qm first; git clone -q . ../clone";
+        ran(author.program(Path::new("bash"))?.args(["-ec", push]))?.text()?;
+        // The example is small, so optimising halo2 for `cargo test` would take minutes and save seconds.
+        let unoptimised = "[profile.dev]\ndebug = false\npackage.'*'.opt-level = 0\n";
+        fs::create_dir(author.path().join(".cargo"))?;
+        author.write(".cargo/config.toml", unoptimised)?;
+        let failed = run_workflow(&author)?.context("no program and no address")?;
+        assert!(failed.stderr.contains("AUREOLE_REPOSITORY"), "{failed:?}");
+
+        // The runner's cache has the program, which spares this test a release build.
+        let cached = author.path().join("aureole/bin");
+        fs::create_dir_all(&cached)?;
+        std::os::unix::fs::symlink(binary()?, cached.join("aureole"))?;
+        let failed = run_workflow(&author)?;
+        assert!(failed.is_none(), "{failed:?}");
+
+        author.edit(
+            "clone/src/circuit.rs",
+            "meta.create_gate(\"",
+            "meta.create_gate(\"the ",
+        )?;
+        let failed = run_workflow(&author)?.context("a renamed gate changes the key")?;
+        assert!(failed.stdout.contains("--update-pin"), "{failed:?}");
+        Ok(())
+    }
+
+    #[test]
+    fn the_example_for_ethereum_is_pinned_by_its_circuit() -> anyhow::Result<()> {
+        let author = Author::new(None)?;
+        let sdk = checkout()?.display().to_string();
+        let new = ["plugin", "new", "onchain", "--for", "evm", "--sdk", &sdk];
+        author.run(&new)?.text()?;
+        let check = [
+            "plugin",
+            "check",
+            "onchain",
+            "--pinned",
+            "onchain/key.digest",
+        ];
+        let said = author.run(&check)?.text()?;
+        assert!(said.contains("key.digest has circuit:"), "{said}");
+        Ok(())
+    }
 }

@@ -192,55 +192,6 @@ fn every_alert_has_a_test_and_a_line_in_the_handbook() -> anyhow::Result<()> {
     Ok(())
 }
 
-#[tokio::test]
-async fn every_query_of_every_dashboard_returns_data_of_a_real_cluster() -> anyhow::Result<()> {
-    let postgres = Postgres::start()?;
-    let layout = Layout {
-        metrics: true,
-        slow_prover: true,
-        store: Store::Minio,
-        services: format!("[archive]\nurl = \"{}\"\n", postgres.database()?),
-        ..Layout::default()
-    };
-    let cluster = Cluster::with_plugins(layout, &["preimage"]).await?;
-    let targets = targets(&cluster)?;
-    ensure!(targets.len() == PROCESSES, "{targets:?}");
-    let prometheus = collector(&targets, &monitoring().join("alerts.yaml"), "1s")?;
-    work(&cluster, &postgres).await?;
-    let ask_for = |text: &str| query(&prometheus, text);
-    let queries = queries()?;
-    ensure!(queries.len() > 40, "only {} queries", queries.len());
-    for (board, panel, query) in &queries {
-        let what = format!("{board}, {panel}: {query}");
-        let query = bare(query)?;
-        eventually(&what, || async {
-            let rows = ask_for(&query)?;
-            Ok((!rows.is_empty()).then_some(()))
-        })
-        .await?;
-    }
-    let names = ask(&prometheus, "/api/v1/label/__name__/values")?;
-    let told: BTreeSet<&str> = names
-        .as_array()
-        .into_iter()
-        .flatten()
-        .filter_map(Value::as_str)
-        .collect();
-    let alerts = std::fs::read_to_string(monitoring().join("alerts.yaml"))?;
-    let mut asked: BTreeSet<&str> = series(&alerts).collect();
-    asked.extend(queries.iter().flat_map(|(_, _, query)| series(query)));
-    let unknown: Vec<_> = asked.difference(&told).collect();
-    ensure!(unknown.is_empty(), "nobody tells {unknown:?}");
-    let up = ask_for("up{job=\"aureole\"} == 1")?;
-    ensure!(up.len() == PROCESSES, "{up:?}");
-    let rules = ask(&prometheus, "/api/v1/rules")?;
-    for rule in rules["groups"][0]["rules"].as_array().context("no rules")? {
-        ensure!(rule["health"] == "ok", "{rule}");
-        ensure!(rule["state"] != "firing", "{rule}");
-    }
-    Ok(())
-}
-
 /// Whether a process says that it lives, and that it is ready.
 fn health(cluster: &Cluster, name: &str) -> anyhow::Result<(bool, bool)> {
     let asked = |path| -> anyhow::Result<_> { http::get(cluster.metrics(name)?, path) };
@@ -302,4 +253,57 @@ async fn a_cluster_without_postgres_reports_its_archive_and_each_process_tells_i
         .await?;
     }
     Ok(())
+}
+
+mod suite_storage {
+    use super::*;
+
+    #[tokio::test]
+    async fn every_query_of_every_dashboard_returns_data_of_a_real_cluster() -> anyhow::Result<()> {
+        let postgres = Postgres::start()?;
+        let layout = Layout {
+            metrics: true,
+            slow_prover: true,
+            store: Store::Minio,
+            services: format!("[archive]\nurl = \"{}\"\n", postgres.database()?),
+            ..Layout::default()
+        };
+        let cluster = Cluster::with_plugins(layout, &["preimage"]).await?;
+        let targets = targets(&cluster)?;
+        ensure!(targets.len() == PROCESSES, "{targets:?}");
+        let prometheus = collector(&targets, &monitoring().join("alerts.yaml"), "1s")?;
+        work(&cluster, &postgres).await?;
+        let ask_for = |text: &str| query(&prometheus, text);
+        let queries = queries()?;
+        ensure!(queries.len() > 40, "only {} queries", queries.len());
+        for (board, panel, query) in &queries {
+            let what = format!("{board}, {panel}: {query}");
+            let query = bare(query)?;
+            eventually(&what, || async {
+                let rows = ask_for(&query)?;
+                Ok((!rows.is_empty()).then_some(()))
+            })
+            .await?;
+        }
+        let names = ask(&prometheus, "/api/v1/label/__name__/values")?;
+        let told: BTreeSet<&str> = names
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(Value::as_str)
+            .collect();
+        let alerts = std::fs::read_to_string(monitoring().join("alerts.yaml"))?;
+        let mut asked: BTreeSet<&str> = series(&alerts).collect();
+        asked.extend(queries.iter().flat_map(|(_, _, query)| series(query)));
+        let unknown: Vec<_> = asked.difference(&told).collect();
+        ensure!(unknown.is_empty(), "nobody tells {unknown:?}");
+        let up = ask_for("up{job=\"aureole\"} == 1")?;
+        ensure!(up.len() == PROCESSES, "{up:?}");
+        let rules = ask(&prometheus, "/api/v1/rules")?;
+        for rule in rules["groups"][0]["rules"].as_array().context("no rules")? {
+            ensure!(rule["health"] == "ok", "{rule}");
+            ensure!(rule["state"] != "firing", "{rule}");
+        }
+        Ok(())
+    }
 }

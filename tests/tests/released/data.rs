@@ -31,21 +31,30 @@ macro_rules! release {
             $(#[tokio::test]
             async fn $test() -> anyhow::Result<()> {
                 let commit = stringify!($module).trim_start_matches("of_");
-                super::$test(&super::releases().join(commit)).await
+                crate::data::$test(&crate::data::releases().join(commit)).await
             })+
         }
     };
 }
 
-release!(of_646502ce: a_node_opens, a_cluster_opens);
-release!(of_0672a703: a_node_opens, a_cluster_opens, digests_bundles_and_contracts_stay);
-release!(of_9baaa238: a_node_opens, a_cluster_opens, digests_bundles_and_contracts_stay, objects_bills_and_proof_files_open);
+release!(of_9baaa238: a_cluster_opens);
 release!(of_f00ce4e5: sealed_tasks_and_claims_open_and_midnight_gets_a_proof);
 release!(of_108a77f7: a_node_opens_and_its_file_of_apply_still_applies);
-release!(of_8a44db60: a_node_opens_and_a_tenant_gets_its_proof_back, a_vote_goes_on);
-release!(of_f8e5762a: a_node_opens_and_a_tenant_gets_its_proof_back, its_audit_file_still_accepts);
+release!(of_f8e5762a: its_audit_file_still_accepts);
 release!(of_391c729e: a_cluster_without_a_database_opens_and_keeps_its_revocations);
 release!(of_839750ae: a_cluster_keeps_its_history_labels_and_erasures, a_circom_plugin_proves_under_its_key_file);
+
+mod suite_main {
+    release!(of_8a44db60: a_vote_goes_on);
+    release!(of_f8e5762a: a_node_opens_and_a_tenant_gets_its_proof_back);
+}
+
+mod suite_upgrade {
+    release!(of_646502ce: a_node_opens, a_cluster_opens);
+    release!(of_0672a703: a_node_opens, a_cluster_opens, digests_bundles_and_contracts_stay);
+    release!(of_9baaa238: a_node_opens, digests_bundles_and_contracts_stay, objects_bills_and_proof_files_open);
+    release!(of_8a44db60: a_node_opens_and_a_tenant_gets_its_proof_back);
+}
 
 async fn a_cluster_keeps_its_history_labels_and_erasures(release: &Path) -> anyhow::Result<()> {
     let kept = ReleasedData::open(&release.join("copies.tar.xz")).await?;

@@ -158,12 +158,6 @@ fn a_proof_of_two_phases_survives_it_although_its_second_phase_comes_only_once()
     fail_calls(&Case::two_phases(), 37);
 }
 
-#[test]
-fn each_allocation_and_each_launch_can_fail() {
-    fail_calls(&Case::lookup(), 1);
-    fail_calls(&Case::two_phases(), 1);
-}
-
 /// Whether each of these proofs is made on the card, and how often the card was full.
 fn places(unreliable: Unreliable, cases: &[&Case]) -> (Vec<bool>, usize) {
     let (judge, (_, card, backend)) = (processor(), unreliable.backend());
@@ -261,5 +255,15 @@ fn a_small_circuit_stays_on_the_processor_and_a_missing_card_is_reported_once() 
         assert_eq!(backend.is_on_card(&case.circuit), is_on_card);
         assert_eq!(card.offer(k).is_some(), is_on_card);
         assert_eq!(card.take_problems().len(), problems);
+    }
+}
+
+mod suite_gpu {
+    use super::*;
+
+    #[test]
+    fn each_allocation_and_each_launch_can_fail() {
+        fail_calls(&Case::lookup(), 1);
+        fail_calls(&Case::two_phases(), 1);
     }
 }

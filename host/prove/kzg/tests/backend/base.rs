@@ -141,9 +141,13 @@ fn a_scalar_multiplication() {
     });
 }
 
-#[test]
-fn an_ecdsa_signature() {
-    compare_built(Fixture::K, || {
-        Fixture::Ecdsa.circuit(CircuitBuilderStage::Mock, 7)
-    });
+mod suite_circuits {
+    use super::*;
+
+    #[test]
+    fn an_ecdsa_signature() {
+        compare_built(Fixture::K, || {
+            Fixture::Ecdsa.circuit(CircuitBuilderStage::Mock, 7)
+        });
+    }
 }

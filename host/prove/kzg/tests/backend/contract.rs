@@ -65,40 +65,6 @@ fn a_contract_accepts_only_its_proof_in_its_one_encoding() {
 }
 
 #[test]
-fn from_a_ceremonys_file_to_a_contract_that_tells_a_proof_from_a_forged_one() {
-    let folder = tempfile::tempdir().unwrap();
-    let kept = ParamsDir::open(folder.path()).unwrap();
-    let file = "tests/data/powersOfTau28_hez_final_08.ptau";
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
-    kept.import(&file, None).unwrap();
-
-    let circuit = Power {
-        exponent: 3,
-        secret: Some(7),
-        claim: None,
-    };
-    let recorded = Arc::new(record::circuit(&circuit, K, &circuit.instance(), false));
-    let witness = record::witness(&circuit, &circuit.instance());
-    check(&recorded, &witness).unwrap();
-    let params = kept.get(recorded.shape().k).unwrap();
-    let proving = ProvingKeys::new(recorded, params).unwrap();
-    let proof = proving.prove(&witness, ProofFormat::Evm).unwrap();
-
-    let keys = proving.verifying();
-    let contract = keys.contract().unwrap();
-    assert!(contract.source.contains("\ncontract Halo2Verifier {"));
-    let right = keys.calldata(&witness.public_inputs, &proof).unwrap();
-    // Another public input, and another proof.
-    let forged = [31, right.len() - 1].map(|at| {
-        let mut forged = right.clone();
-        forged[at] ^= 1;
-        forged
-    });
-    let gas = call(&contract, &[vec![right], forged.to_vec()].concat());
-    assert!(matches!(gas[..], [Some(_), None, None]), "{gas:?}");
-}
-
-#[test]
 fn a_contract_for_twenty_advice_columns_still_fits_ethereum() {
     let circuit = Wide {
         secret: Some(Fr::from(3)),
@@ -119,34 +85,6 @@ fn a_contract_for_twenty_advice_columns_still_fits_ethereum() {
     });
     let gas = call(&contract, &[vec![right], forged.to_vec()].concat());
     assert!(matches!(gas[..], [Some(_), None, None, None]), "{gas:?}");
-}
-
-#[test]
-fn contracts_of_random_circuits_accept_their_proofs() {
-    let name = "contract::contracts_of_random_circuits_accept_their_proofs";
-    with_max_degree(name, 129, || {
-        for seed in SEEDS {
-            let spec = Arc::new(Spec::new(seed));
-            let made = |known| SpecCircuit {
-                spec: Arc::clone(&spec),
-                known,
-            };
-            let recorded = record::circuit(&made(false), RANDOM_K, &spec.instance, false);
-            let proving = ProvingKeys::new(Arc::new(recorded), params()).unwrap();
-            let witness = record::witness(&made(true), &spec.instance);
-            let proof = proving.prove(&witness, ProofFormat::Evm).unwrap();
-            let keys = proving.verifying();
-            let right = keys.calldata(&witness.public_inputs, &proof).unwrap();
-            let mut wrong = right.clone();
-            wrong[right.len() / 2] ^= 1;
-            let calls = [right, wrong];
-            let (contract, small) = (keys.contract(), keys.small_contract());
-            for contract in [contract.unwrap(), small.unwrap()] {
-                let gas = call(&contract, &calls);
-                assert!(gas[0].is_some() && gas[1].is_none(), "{seed}: {gas:?}");
-            }
-        }
-    });
 }
 
 /// The contract of a small circuit with 2^k rows and these public inputs.
@@ -244,4 +182,70 @@ fn with_modulus_added(calldata: &[u8], at: usize) -> Vec<u8> {
     }
     assert_eq!(carry, 0, "the number fits 32 bytes");
     changed
+}
+
+mod suite_circuits {
+    use super::*;
+
+    #[test]
+    fn from_a_ceremonys_file_to_a_contract_that_tells_a_proof_from_a_forged_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let kept = ParamsDir::open(folder.path()).unwrap();
+        let file = "tests/data/powersOfTau28_hez_final_08.ptau";
+        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
+        kept.import(&file, None).unwrap();
+
+        let circuit = Power {
+            exponent: 3,
+            secret: Some(7),
+            claim: None,
+        };
+        let recorded = Arc::new(record::circuit(&circuit, K, &circuit.instance(), false));
+        let witness = record::witness(&circuit, &circuit.instance());
+        check(&recorded, &witness).unwrap();
+        let params = kept.get(recorded.shape().k).unwrap();
+        let proving = ProvingKeys::new(recorded, params).unwrap();
+        let proof = proving.prove(&witness, ProofFormat::Evm).unwrap();
+
+        let keys = proving.verifying();
+        let contract = keys.contract().unwrap();
+        assert!(contract.source.contains("\ncontract Halo2Verifier {"));
+        let right = keys.calldata(&witness.public_inputs, &proof).unwrap();
+        // Another public input, and another proof.
+        let forged = [31, right.len() - 1].map(|at| {
+            let mut forged = right.clone();
+            forged[at] ^= 1;
+            forged
+        });
+        let gas = call(&contract, &[vec![right], forged.to_vec()].concat());
+        assert!(matches!(gas[..], [Some(_), None, None]), "{gas:?}");
+    }
+
+    #[test]
+    fn contracts_of_random_circuits_accept_their_proofs() {
+        let name = "contract::contracts_of_random_circuits_accept_their_proofs";
+        with_max_degree(name, 129, || {
+            for seed in SEEDS {
+                let spec = Arc::new(Spec::new(seed));
+                let made = |known| SpecCircuit {
+                    spec: Arc::clone(&spec),
+                    known,
+                };
+                let recorded = record::circuit(&made(false), RANDOM_K, &spec.instance, false);
+                let proving = ProvingKeys::new(Arc::new(recorded), params()).unwrap();
+                let witness = record::witness(&made(true), &spec.instance);
+                let proof = proving.prove(&witness, ProofFormat::Evm).unwrap();
+                let keys = proving.verifying();
+                let right = keys.calldata(&witness.public_inputs, &proof).unwrap();
+                let mut wrong = right.clone();
+                wrong[right.len() / 2] ^= 1;
+                let calls = [right, wrong];
+                let (contract, small) = (keys.contract(), keys.small_contract());
+                for contract in [contract.unwrap(), small.unwrap()] {
+                    let gas = call(&contract, &calls);
+                    assert!(gas[0].is_some() && gas[1].is_none(), "{seed}: {gas:?}");
+                }
+            }
+        });
+    }
 }

@@ -133,10 +133,14 @@ fn a_few_random_circuits_have_the_processors_proofs() {
     );
 }
 
-#[test]
-fn many_more_random_circuits_have_the_processors_proofs() {
-    random_circuits(
-        "gpu::many_more_random_circuits_have_the_processors_proofs",
-        11..300,
-    );
+mod suite_gpu {
+    use super::*;
+
+    #[test]
+    fn many_more_random_circuits_have_the_processors_proofs() {
+        random_circuits(
+            "gpu::many_more_random_circuits_have_the_processors_proofs",
+            11..300,
+        );
+    }
 }

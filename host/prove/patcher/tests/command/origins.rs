@@ -27,38 +27,6 @@ pub(crate) fn is_fixed(wallet: &Workspace) -> bool {
 }
 
 #[test]
-fn another_revision_tag_branch_or_repository_fails_the_check_and_is_copied_anew() {
-    let (upstream, url) = repository(|_, text| text);
-    let (other, other_url) = repository(|_, text| text);
-    let old = upstream.commit();
-    upstream.git("tag v-old");
-    upstream.git("branch b-old");
-    let new = fix(&upstream);
-    upstream.git("tag v-new");
-    fix(&other);
-    other.git("tag v-old");
-    for (kind, name, from, to) in [
-        ("rev", &old[..], &old[..], &new[..]),
-        ("tag", "v-old", "v-old", "v-new"),
-        ("branch", "b-old", "b-old", "release/one"),
-        ("tag", "v-old", &url, &other_url),
-    ] {
-        let wallet = Workspace::new(&format!(
-            "halo2_proofs = {{ git = '{url}', {kind} = '{name}' }}"
-        ));
-        let manifest = wallet.read("Cargo.toml");
-        wallet.patch(&[]).unwrap();
-        wallet.replace("Cargo.toml", from, to);
-        wallet.refuses(&["check"], "now asks for");
-        wallet.says(&[], "Replaced the copy of halo2_proofs 0.3.2");
-        assert!(is_fixed(&wallet), "{to}");
-        wallet.says(&["check"], "up to date");
-        wallet.patch(&["undo"]).unwrap();
-        assert_eq!(wallet.read("Cargo.toml"), manifest.replace(from, to));
-    }
-}
-
-#[test]
 fn a_newer_revision_of_the_gadgets_brings_the_halo2_proofs_beside_them() {
     let (upstream, url) = repository(|_, text| text);
     let gadgets = upstream.at("halo2_gadgets");
@@ -96,51 +64,6 @@ fn a_revision_that_was_replaced_in_the_record_too_is_still_noticed() {
     wallet.refuses(&["check"], "its original has another src/fix.txt");
     wallet.patch(&[]).unwrap();
     assert!(is_fixed(&wallet));
-}
-
-#[test]
-fn a_branch_that_moved_is_reported_and_taken_only_when_the_user_updates() {
-    let (upstream, url) = repository(|_, text| text);
-    let wallet = Workspace::new(&format!("halo2_proofs.git = '{url}'"));
-    wallet.patch(&[]).unwrap();
-    let new = fix(&upstream);
-    wallet.says(&["check"], &format!("behind the newer commit {new}"));
-    wallet.patch(&[]).unwrap();
-    assert!(!is_fixed(&wallet));
-    wallet
-        .patch(&["cargo", "update", "halo2_proofs@0.3.2"])
-        .unwrap();
-    assert!(is_fixed(&wallet));
-    wallet.says(&["check"], "up to date");
-    drop(upstream);
-    wallet.says(&["check"], "Not checked: whether halo2_proofs 0.3.2");
-}
-
-#[test]
-fn a_fix_in_the_folder_of_a_fork_fails_the_check_and_is_copied_anew() {
-    let wallet = Workspace::with_fork("");
-    wallet.patch(&[]).unwrap();
-    wallet.says(&["check"], "up to date");
-    wallet.replace("fork/Cargo.toml", "[features]", "[features]\nnew = []");
-    wallet.refuses(&["check"], "its original has another Cargo.toml");
-    wallet.append(&format!("fork/{VERIFIER}"), "// Fixed\n");
-    wallet.says(&[], "a fork whose own changes are not shown");
-    assert!(builds_with(&wallet, VERIFIER, "// Fixed"));
-    std::fs::remove_dir_all(wallet.path().join("fork")).unwrap();
-    wallet.says(
-        &["check"],
-        "Not checked: whether halo2_proofs 0.3.2 equals its original",
-    );
-}
-
-#[test]
-fn a_halo2_from_git_beside_one_from_the_registry_is_compared_with_its_own_line() {
-    let (_upstream, url) = repository(|_, text| text);
-    let wallet = Workspace::new(&format!(
-        "halo2_proofs = '=0.4.2'\nold-one = {{ package = 'halo2_proofs', git = '{url}' }}"
-    ));
-    wallet.patch(&[]).unwrap();
-    wallet.says(&["check"], "up to date");
 }
 
 #[test]
@@ -205,4 +128,85 @@ fn a_check_that_cannot_ask_the_registry_says_so() {
         printed.contains("cargo is offline") && !printed.contains("up to date"),
         "{printed}"
     );
+}
+
+mod suite_patcher {
+    use super::*;
+
+    #[test]
+    fn another_revision_tag_branch_or_repository_fails_the_check_and_is_copied_anew() {
+        let (upstream, url) = repository(|_, text| text);
+        let (other, other_url) = repository(|_, text| text);
+        let old = upstream.commit();
+        upstream.git("tag v-old");
+        upstream.git("branch b-old");
+        let new = fix(&upstream);
+        upstream.git("tag v-new");
+        fix(&other);
+        other.git("tag v-old");
+        for (kind, name, from, to) in [
+            ("rev", &old[..], &old[..], &new[..]),
+            ("tag", "v-old", "v-old", "v-new"),
+            ("branch", "b-old", "b-old", "release/one"),
+            ("tag", "v-old", &url, &other_url),
+        ] {
+            let wallet = Workspace::new(&format!(
+                "halo2_proofs = {{ git = '{url}', {kind} = '{name}' }}"
+            ));
+            let manifest = wallet.read("Cargo.toml");
+            wallet.patch(&[]).unwrap();
+            wallet.replace("Cargo.toml", from, to);
+            wallet.refuses(&["check"], "now asks for");
+            wallet.says(&[], "Replaced the copy of halo2_proofs 0.3.2");
+            assert!(is_fixed(&wallet), "{to}");
+            wallet.says(&["check"], "up to date");
+            wallet.patch(&["undo"]).unwrap();
+            assert_eq!(wallet.read("Cargo.toml"), manifest.replace(from, to));
+        }
+    }
+
+    #[test]
+    fn a_branch_that_moved_is_reported_and_taken_only_when_the_user_updates() {
+        let (upstream, url) = repository(|_, text| text);
+        let wallet = Workspace::new(&format!("halo2_proofs.git = '{url}'"));
+        wallet.patch(&[]).unwrap();
+        let new = fix(&upstream);
+        wallet.says(&["check"], &format!("behind the newer commit {new}"));
+        wallet.patch(&[]).unwrap();
+        assert!(!is_fixed(&wallet));
+        wallet
+            .patch(&["cargo", "update", "halo2_proofs@0.3.2"])
+            .unwrap();
+        assert!(is_fixed(&wallet));
+        wallet.says(&["check"], "up to date");
+        drop(upstream);
+        wallet.says(&["check"], "Not checked: whether halo2_proofs 0.3.2");
+    }
+
+    #[test]
+    fn a_fix_in_the_folder_of_a_fork_fails_the_check_and_is_copied_anew() {
+        let wallet = Workspace::with_fork("");
+        wallet.patch(&[]).unwrap();
+        wallet.says(&["check"], "up to date");
+        wallet.replace("fork/Cargo.toml", "[features]", "[features]\nnew = []");
+        wallet.refuses(&["check"], "its original has another Cargo.toml");
+        wallet.append(&format!("fork/{VERIFIER}"), "// Fixed\n");
+        wallet.says(&[], "a fork whose own changes are not shown");
+        assert!(builds_with(&wallet, VERIFIER, "// Fixed"));
+        std::fs::remove_dir_all(wallet.path().join("fork")).unwrap();
+        wallet.says(
+            &["check"],
+            "Not checked: whether halo2_proofs 0.3.2 equals its original",
+        );
+    }
+
+    #[test]
+    fn a_halo2_from_git_beside_one_from_the_registry_is_compared_with_its_own_line() {
+        let (_upstream, url) = repository(|_, text| text);
+        let wallet = Workspace::new(&format!(
+            "halo2_proofs = '=0.4.2'\nold-one = {{ package = 'halo2_proofs', git = '{url}' }}"
+        ));
+        wallet.patch(&[]).unwrap();
+        wallet.says(&["check"], "up to date");
+    }
 }

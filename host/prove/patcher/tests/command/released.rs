@@ -52,13 +52,6 @@ fn undo(wallet: &Workspace) {
 }
 
 #[test]
-fn its_patch_is_undone_to_the_byte() {
-    for release in RELEASES {
-        undo(&patched_by(release));
-    }
-}
-
-#[test]
 fn its_folder_updates_from_itself_to_what_a_first_run_with_its_options_writes() {
     for release in RELEASES {
         let wallet = patched_by(release);
@@ -74,14 +67,29 @@ fn its_folder_updates_from_itself_to_what_a_first_run_with_its_options_writes() 
     }
 }
 
-#[test]
-fn its_folder_updates_in_a_clone_that_lacks_the_files_which_git_ignored() {
-    for ignored in ["*.bin", "*.txt"] {
-        let wallet = patched_by(RELEASES[0]);
-        wallet.write(".gitignore", ignored);
-        wallet.commit();
-        wallet.git("clean -dfX");
-        wallet.says(&[], "Replaced the copy of halo2_gadgets 0.5.0");
-        wallet.patch(&["check"]).unwrap();
+mod suite_core {
+    use super::*;
+
+    #[test]
+    fn its_patch_is_undone_to_the_byte() {
+        for release in RELEASES {
+            undo(&patched_by(release));
+        }
+    }
+}
+
+mod suite_patcher {
+    use super::*;
+
+    #[test]
+    fn its_folder_updates_in_a_clone_that_lacks_the_files_which_git_ignored() {
+        for ignored in ["*.bin", "*.txt"] {
+            let wallet = patched_by(RELEASES[0]);
+            wallet.write(".gitignore", ignored);
+            wallet.commit();
+            wallet.git("clean -dfX");
+            wallet.says(&[], "Replaced the copy of halo2_gadgets 0.5.0");
+            wallet.patch(&["check"]).unwrap();
+        }
     }
 }

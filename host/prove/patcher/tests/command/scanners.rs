@@ -48,19 +48,23 @@ fn scanners_get_the_originals_from_a_lock_file_or_from_cargo_and_the_patch_stays
     );
 }
 
-#[test]
-fn a_newer_release_is_reported_and_an_update_keeps_the_options() {
-    let wallet = wallet();
-    wallet.patch(&["--verifier"]).unwrap();
-    wallet.says(&["check"], "halo2_proofs 0.3.2 is behind the newer release");
-    wallet.says(
-        &["cargo", "update", "halo2_proofs", "--precise=0.3.5"],
-        "and halo2_proofs 0.3.5",
-    );
-    assert!(
-        wallet
-            .read("aureole-patch/changes.diff")
-            .contains("verifier::multiexp")
-    );
-    wallet.patch(&["check"]).unwrap();
+mod suite_patcher {
+    use super::*;
+
+    #[test]
+    fn a_newer_release_is_reported_and_an_update_keeps_the_options() {
+        let wallet = wallet();
+        wallet.patch(&["--verifier"]).unwrap();
+        wallet.says(&["check"], "halo2_proofs 0.3.2 is behind the newer release");
+        wallet.says(
+            &["cargo", "update", "halo2_proofs", "--precise=0.3.5"],
+            "and halo2_proofs 0.3.5",
+        );
+        assert!(
+            wallet
+                .read("aureole-patch/changes.diff")
+                .contains("verifier::multiexp")
+        );
+        wallet.patch(&["check"]).unwrap();
+    }
 }

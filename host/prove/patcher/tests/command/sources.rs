@@ -69,20 +69,6 @@ fn a_fork_that_changed_the_prover_is_refused_by_its_file_unless_the_user_insists
     wallet.says(&["check"], "halo2_proofs 0.3.2 is a fork");
 }
 
-#[test]
-fn a_fork_that_stores_keys_is_refused_and_no_force_leaves_one_that_does_not_compile() {
-    let wallet = Workspace::with_fork("");
-    wallet.append(
-        "fork/src/plonk.rs",
-        "fn read_back<C: CurveAffine>(key: ProvingKey<C>) -> ProvingKey<C> { ProvingKey {
-            vk: key.vk, l0: key.l0, l_blind: key.l_blind, l_last: key.l_last, permutation: key.permutation,
-            fixed_values: key.fixed_values, fixed_polys: key.fixed_polys, fixed_cosets: key.fixed_cosets,
-        } }",
-    );
-    wallet.refuses(&[], "src/plonk.rs uses the proving key's polynomials");
-    wallet.refuses(&["--force"], "E0063");
-}
-
 pub(crate) fn vendor(wallet: &Workspace) {
     wallet.write(".cargo/config.toml", &wallet.cargo(&["vendor", "--locked"]));
 }
@@ -119,4 +105,22 @@ fn vendored_sources_that_lack_a_crate_are_told_to_vendor_again() {
     );
     vendor(&wallet);
     wallet.patch(&["check"]).unwrap();
+}
+
+mod suite_patcher {
+    use super::*;
+
+    #[test]
+    fn a_fork_that_stores_keys_is_refused_and_no_force_leaves_one_that_does_not_compile() {
+        let wallet = Workspace::with_fork("");
+        wallet.append(
+        "fork/src/plonk.rs",
+        "fn read_back<C: CurveAffine>(key: ProvingKey<C>) -> ProvingKey<C> { ProvingKey {
+            vk: key.vk, l0: key.l0, l_blind: key.l_blind, l_last: key.l_last, permutation: key.permutation,
+            fixed_values: key.fixed_values, fixed_polys: key.fixed_polys, fixed_cosets: key.fixed_cosets,
+        } }",
+    );
+        wallet.refuses(&[], "src/plonk.rs uses the proving key's polynomials");
+        wallet.refuses(&["--force"], "E0063");
+    }
 }

@@ -47,12 +47,16 @@ fn witnesses_that_are_evaluated_in_unequal_groups_have_the_proof_of_stock_halo2(
     proves_as_stock_halo2(Plan::random(1), 9, "nine witnesses");
 }
 
-#[test]
-fn many_more_random_circuits_have_the_proofs_of_stock_halo2() {
-    random_circuits(7..200);
-}
+mod suite_circuits {
+    use super::*;
 
-#[test]
-fn a_circuit_whose_constraints_are_evaluated_in_parts_has_the_proof_of_stock_halo2() {
-    proves_as_stock_halo2(Plan::wide(12), 2, "wide");
+    #[test]
+    fn many_more_random_circuits_have_the_proofs_of_stock_halo2() {
+        random_circuits(7..200);
+    }
+
+    #[test]
+    fn a_circuit_whose_constraints_are_evaluated_in_parts_has_the_proof_of_stock_halo2() {
+        proves_as_stock_halo2(Plan::wide(12), 2, "wide");
+    }
 }

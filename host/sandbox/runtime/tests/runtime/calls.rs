@@ -260,22 +260,6 @@ fn calls_beyond_the_slots_wait_for_one() {
 }
 
 #[test]
-fn calls_go_on_while_other_plugins_are_dropped() {
-    let plugin = Parts::default().load().unwrap();
-    let slots = usize::try_from(sandbox().limits().slots).unwrap();
-    std::thread::scope(|scope| {
-        for _ in 0..slots {
-            scope.spawn(|| {
-                for _ in 0..200 {
-                    drop(Parts::default().load().unwrap());
-                    plugin.circuit("{}").unwrap();
-                }
-            });
-        }
-    });
-}
-
-#[test]
 fn a_plugin_of_another_compatible_release_of_the_contract_works() {
     let parts = Parts {
         imports: LOG,
@@ -295,4 +279,24 @@ fn a_plugin_of_another_compatible_release_of_the_contract_works() {
         load(&parts.build_for("0.2.0")).unwrap_err().code(),
         "plugin.import_denied"
     );
+}
+
+mod suite_node {
+    use super::*;
+
+    #[test]
+    fn calls_go_on_while_other_plugins_are_dropped() {
+        let plugin = Parts::default().load().unwrap();
+        let slots = usize::try_from(sandbox().limits().slots).unwrap();
+        std::thread::scope(|scope| {
+            for _ in 0..slots {
+                scope.spawn(|| {
+                    for _ in 0..200 {
+                        drop(Parts::default().load().unwrap());
+                        plugin.circuit("{}").unwrap();
+                    }
+                });
+            }
+        });
+    }
 }

@@ -110,18 +110,6 @@ fn random_bytes_behind_a_valid_header_are_malformed() {
 }
 
 #[test]
-fn flipped_bytes_never_do_worse_than_be_refused() {
-    let good = Parts::default().build();
-    for place in 0..good.len() {
-        let mut bytes = good.clone();
-        bytes[place] ^= 0x55;
-        if let Err(error) = scan(&bytes, &Limits::default()) {
-            assert!(error.code().starts_with("plugin."));
-        }
-    }
-}
-
-#[test]
 fn foreign_imports_are_named_in_the_refusal() {
     let text = r#"(component
         (import "wasi:filesystem/types@0.2.0" (instance))
@@ -329,4 +317,20 @@ fn component_with_custom_section(bytes: usize) -> Vec<u8> {
     }
     .encode(&mut component);
     component
+}
+
+mod suite_node {
+    use super::*;
+
+    #[test]
+    fn flipped_bytes_never_do_worse_than_be_refused() {
+        let good = Parts::default().build();
+        for place in 0..good.len() {
+            let mut bytes = good.clone();
+            bytes[place] ^= 0x55;
+            if let Err(error) = scan(&bytes, &Limits::default()) {
+                assert!(error.code().starts_with("plugin."));
+            }
+        }
+    }
 }

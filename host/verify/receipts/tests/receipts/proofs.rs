@@ -47,32 +47,6 @@ fn flip(hash: &Hash, bit: usize) -> Hash {
 }
 
 #[test]
-fn every_leaf_of_every_size_has_an_inclusion_proof_that_verifies() {
-    for size in 1..=SIZES {
-        let mut log = Log::new(&BIG.shelf, size);
-        assert_eq!(log.root_at(size).unwrap(), at(&BIG.heads, size).root);
-        for index in 0..size {
-            let proof = log.inclusion(index).unwrap();
-            let leaf = log.leaf_hash(index).unwrap();
-            assert_eq!(leaf, *at(&BIG.hashes, index));
-            verify_inclusion(&leaf, index, &proof, at(&BIG.heads, size)).unwrap();
-        }
-    }
-}
-
-#[test]
-fn every_pair_of_sizes_has_a_consistency_proof_that_verifies() {
-    for new in 0..=SIZES {
-        let mut log = Log::new(&BIG.shelf, new);
-        for old in 0..=new {
-            let proof = log.consistency(old).unwrap();
-            verify_consistency(at(&BIG.heads, old), at(&BIG.heads, new), &proof).unwrap();
-            assert_eq!(log.root_at(old).unwrap(), at(&BIG.heads, old).root);
-        }
-    }
-}
-
-#[test]
 fn proofs_are_the_rfcs_own() {
     let leaves = hashes(100);
     for size in 1..=leaves.len() {
@@ -298,6 +272,36 @@ proptest! {
             let place = place % proof.len();
             proof[place] = flip(&proof[place], bit);
             prop_assert!(verify_consistency(earlier, later, &proof).is_err());
+        }
+    }
+}
+
+mod suite_simulations {
+    use super::*;
+
+    #[test]
+    fn every_leaf_of_every_size_has_an_inclusion_proof_that_verifies() {
+        for size in 1..=SIZES {
+            let mut log = Log::new(&BIG.shelf, size);
+            assert_eq!(log.root_at(size).unwrap(), at(&BIG.heads, size).root);
+            for index in 0..size {
+                let proof = log.inclusion(index).unwrap();
+                let leaf = log.leaf_hash(index).unwrap();
+                assert_eq!(leaf, *at(&BIG.hashes, index));
+                verify_inclusion(&leaf, index, &proof, at(&BIG.heads, size)).unwrap();
+            }
+        }
+    }
+
+    #[test]
+    fn every_pair_of_sizes_has_a_consistency_proof_that_verifies() {
+        for new in 0..=SIZES {
+            let mut log = Log::new(&BIG.shelf, new);
+            for old in 0..=new {
+                let proof = log.consistency(old).unwrap();
+                verify_consistency(at(&BIG.heads, old), at(&BIG.heads, new), &proof).unwrap();
+                assert_eq!(log.root_at(old).unwrap(), at(&BIG.heads, old).root);
+            }
         }
     }
 }
