@@ -13,7 +13,7 @@ computing = ["computes"]
 about = "the first"
 gate = true
 covers = ["."]
-tests = ["waits first"]
+tests = ["waits early::"]
 
 [core]
 about = "the rest"
@@ -52,7 +52,10 @@ impl Workspace {
                 "[workspace]\n[package]\nname = 'small'\nedition = '2024'",
             ),
             ("src/lib.rs", &test("unit")),
-            ("tests/waits.rs", &(test("first") + &test("unlisted"))),
+            (
+                "tests/waits.rs",
+                &format!("mod early {{ {} }} {}", test("first"), test("unlisted")),
+            ),
             ("tests/computes.rs", &test("slow")),
             ("tests/suites.toml", TABLE),
             ("tests/passes.toml", ""),
@@ -94,10 +97,15 @@ impl Workspace {
             .env("FAIL", failing)
             .output()?;
         let printed = String::from_utf8(output.stdout)?;
-        let names = printed
-            .lines()
-            .filter_map(|it| it.strip_prefix("test ")?.split(' ').next());
-        let mut names = Vec::from_iter(names.filter(|name| *name != "result:"));
+        // A name loses its module, and the line `test result:` gives an empty one.
+        let names = printed.lines().filter_map(|it| {
+            it.strip_prefix("test ")?
+                .split(' ')
+                .next()?
+                .rsplit(':')
+                .next()
+        });
+        let mut names = Vec::from_iter(names.filter(|name| !name.is_empty()));
         names.sort_unstable();
         Ok(Run {
             passed: output.status.success(),
@@ -211,7 +219,7 @@ fn a_broken_program_a_stale_entry_and_a_skip_in_main_each_fail_their_run() -> an
     let missing = aureole_servers::Need::Mount.missing().to_string();
     workspace.write(
         "tests/waits.rs",
-        &format!("#[test] fn first() {{ panic!({missing:?}) }}"),
+        &format!("mod early {{ #[test] fn first() {{ panic!({missing:?}) }} }}"),
     )?;
     workspace
         .run(&[], "none")?

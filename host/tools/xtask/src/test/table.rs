@@ -53,7 +53,7 @@ pub(super) struct Suite {
     again: Vec<Entry>,
 }
 
-/// The tests of a program whose names begin with a prefix.
+/// The tests of a program in one module, such as `kills::`. The empty prefix means all.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Entry {
     program: String,
@@ -209,13 +209,17 @@ impl Suite {
 // === impl Entry ===
 
 impl Entry {
-    /// Each line has a program and any number of prefixes.
+    /// Each line has a program and any number of modules.
     fn take(keys: &mut toml_edit::Table, key: &str) -> anyhow::Result<Vec<Self>> {
         let mut entries = Vec::new();
         for line in take(keys, key, owned)? {
             let mut words = line.split_whitespace().map(str::to_owned);
             let [program, first] = [words.next(), words.next()].map(Option::unwrap_or_default);
             for prefix in [first].into_iter().chain(words) {
+                ensure!(
+                    prefix.is_empty() || prefix.ends_with("::"),
+                    "`{program} {prefix}` is no module: put its tests into one, and end its name with `::`"
+                );
                 let program = program.clone();
                 entries.push(Self { program, prefix });
             }
@@ -261,7 +265,7 @@ mod tests {
             flag: format!("--test={name}"),
             has_tests: true,
         });
-        let core = "[core]\nabout = ''\ngate = true\ncovers = '.'\ntests = ['e2e kills::short']";
+        let core = "[core]\nabout = ''\ngate = true\ncovers = '.'\ntests = ['e2e kills::short::']";
         Table::parse(
             &format!("{core}\n[slow]\nabout = ''\ncovers = '.'\n{slow}"),
             targets.into(),
@@ -270,7 +274,7 @@ mod tests {
 
     #[test]
     fn the_longest_entry_decides_and_an_unlisted_test_gates_a_change() -> anyhow::Result<()> {
-        let table = table("tests = ['e2e disks:: kills::', 'sim']\nagain = ['e2e twice']")?;
+        let table = table("tests = ['e2e disks:: kills::', 'sim']\nagain = ['e2e twice::']")?;
         let suites = |program, test| {
             let suites = table
                 .suites
@@ -279,9 +283,9 @@ mod tests {
             Vec::from_iter(suites.map(|it| it.name.as_str()))
         };
         assert_eq!(suites("e2e", "kills::long"), ["slow"]);
-        assert_eq!(suites("e2e", "kills::short"), ["core"]);
+        assert_eq!(suites("e2e", "kills::short::test"), ["core"]);
         assert_eq!(suites("e2e", "new::kills::long"), ["core"]);
-        assert_eq!(suites("e2e", "twice"), ["core", "slow"]);
+        assert_eq!(suites("e2e", "twice::test"), ["core", "slow"]);
         assert_eq!(suites("new", "kills::long"), ["core"]);
         let needs = |suite| ["e2e", "sim", "new"].map(|program| table.needs(suite, program));
         assert_eq!(needs(table.suite("core")?), [true, false, true]);
@@ -295,11 +299,13 @@ mod tests {
             ("tests = ['gone']", "no test program `gone`"),
             ("tests = ['e2e gone::']", "gone::"),
             ("again = ['e2e gone::']", "gone::"),
-            ("tests = ['e2e kills::short']", "listed twice"),
+            ("tests = ['e2e kills::short::']", "listed twice"),
+            ("tests = ['e2e kills::a_leader']", "is no module"),
             ("test = ['sim']", "slow: unknown key `test`"),
             ("tools = ['Hammer']", "Hammer"),
         ] {
-            let checked = table(line).and_then(|it| it.check("e2e", &[&"kills::short".to_owned()]));
+            let checked =
+                table(line).and_then(|it| it.check("e2e", &[&"kills::short::test".to_owned()]));
             assert!(
                 checked.is_err_and(|it| format!("{it:#}").contains(expected)),
                 "{line}"
