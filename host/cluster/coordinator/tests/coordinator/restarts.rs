@@ -31,6 +31,15 @@ async fn a_restart_continues_with_equal_facts() {
 }
 
 #[tokio::test]
+async fn a_restarted_leader_must_be_elected_again() {
+    let node = Node::ready().await;
+    let term = node.coordinator.standing().term;
+    let node = node.restart().await;
+    assert!(node.coordinator.is_leading());
+    assert!(node.coordinator.standing().term > term);
+}
+
+#[tokio::test]
 async fn a_restart_after_a_snapshot_replays_only_the_rest() {
     let node = Node::ready().await;
     for task in 1..=10 {
