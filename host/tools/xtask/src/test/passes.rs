@@ -58,8 +58,9 @@ impl<'a> Passes<'a> {
     /// # Errors
     /// If they have changes, because a row must name what was tested.
     pub(super) fn tested_commit(&self) -> anyhow::Result<String> {
+        let changes = self.git(&["status", "--porcelain", "--", WITHOUT_FILE])?;
         ensure!(
-            !self.has_changed("HEAD", &["."])?,
+            changes.is_empty(),
             "{FILE} names the commit that was tested: commit your changes first, or leave out --record"
         );
         self.git(&["rev-parse", "--short=10", "HEAD"])
