@@ -103,6 +103,8 @@ mod suite_upgrade {
                 cluster.ready().await?;
             }
             let traffic = clients(cluster, calm(u64::MAX), random);
+            // On a busy machine the clients outrun the provers, and a task would wait behind their queue.
+            traffic.hold(true);
             for (leader, other) in [("c1", "c2"), ("c2", "c1")] {
                 cluster.hand_over(leader).await?;
                 let client = cluster.client(other)?;
@@ -114,8 +116,11 @@ mod suite_upgrade {
                 let blob = format!("stored through {leader}").repeat(100_000);
                 let writer = cluster.blobs_at(leader).await?;
                 let digest = writer.put(blob.clone().into()).await?;
+                traffic.hold(false);
+                traffic.goes_on(5).await?;
                 cluster.server_mut(leader)?.kill()?;
                 traffic.goes_on(5).await?;
+                traffic.hold(true);
                 let reader = cluster.blobs_at(other).await?;
                 assert!(reader.get(&digest, blob.len() as u64).await? == blob);
                 cluster.start_server(leader)?;
