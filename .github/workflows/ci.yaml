@@ -26,16 +26,22 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      # A pull request gets the suites that gate a change. The main branch and a release get all.
+          # A pull request is checked out as a merge, whose first parent is its base.
+          fetch-depth: 2
+      # A pull request gets the gate, and the suites that cover its files. The main branch and a release get all.
       - name: Read the table
         id: table
         shell: python
         run: |
-          import json, os, tomllib
+          import json, os, subprocess, tomllib
           with open("tests/suites.toml", "rb") as file:
               table = tomllib.load(file)
           every = os.environ["GITHUB_EVENT_NAME"] != "pull_request"
-          names = [name for name, suite in table.items() if isinstance(suite, dict) and (every or suite.get("gate"))]
+          def is_touched(suite):
+              paths = suite["covers"] + table["all-cover"]
+              return subprocess.check_output(["git", "diff", "--name-only", "HEAD^", "HEAD", "--", *paths])
+          suites = {name: suite for name, suite in table.items() if isinstance(suite, dict)}
+          names = [name for name, suite in suites.items() if every or suite.get("gate") or is_touched(suite)]
           with open(os.environ["GITHUB_OUTPUT"], "a") as output:
               print(f"suites={json.dumps(names)}", file=output)
 

@@ -143,22 +143,18 @@ fn a_circomkit_project_gives_the_named_circuit_and_never_a_stale_one() -> anyhow
     Ok(())
 }
 
-mod suite_circom {
-    use super::*;
-
-    #[test]
-    fn a_template_with_thousands_of_instances_is_named_with_the_cure() -> anyhow::Result<()> {
-        let user = User::alone()?;
-        let templates = "template Term(k) { signal input a; signal output out <== (a - k) * a; }
+#[test]
+fn a_template_with_thousands_of_instances_is_named_with_the_cure() -> anyhow::Result<()> {
+    let user = User::alone()?;
+    let templates = "template Term(k) { signal input a; signal output out <== (a - k) * a; }
         template Main() { signal input a; signal output sum; component terms[5200]; var total = 0;
             for (var i = 0; i < 5200; i++) { terms[i] = Term(i); terms[i].a <== a; total += terms[i].out; }
             sum <== total; }";
-        user.compile("table", templates, &[])?;
-        let said = user.refusal("plugin build table.r1cs")?;
-        assert!(
-            said.contains("Term has 5200") && said.contains("as an input signal"),
-            "{said}"
-        );
-        Ok(())
-    }
+    user.compile("table", templates, &[])?;
+    let said = user.refusal("plugin build table.r1cs")?;
+    assert!(
+        said.contains("Term has 5200") && said.contains("as an input signal"),
+        "{said}"
+    );
+    Ok(())
 }

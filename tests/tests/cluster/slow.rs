@@ -148,106 +148,102 @@ async fn new_connections_and_an_election_wait_for_no_name_server() -> anyhow::Re
     Ok(())
 }
 
-mod suite_cluster {
-    use super::*;
+#[tokio::test]
+async fn members_with_slow_disks_and_slow_links_elect_a_leader() -> anyhow::Result<()> {
+    let mut cluster = coordinators(true).await?;
+    slow_down(&cluster, &cluster.coordinators())?;
+    cluster.delay_coordinators(ROUND_TRIP, &mut Random::seeded()?)?;
+    keeps_and_replaces_its_leader(&mut cluster).await
+}
 
-    #[tokio::test]
-    async fn members_with_slow_disks_and_slow_links_elect_a_leader() -> anyhow::Result<()> {
-        let mut cluster = coordinators(true).await?;
-        slow_down(&cluster, &cluster.coordinators())?;
-        cluster.delay_coordinators(ROUND_TRIP, &mut Random::seeded()?)?;
-        keeps_and_replaces_its_leader(&mut cluster).await
-    }
+#[tokio::test]
+async fn members_with_one_fast_and_one_slow_disk_elect_a_leader() -> anyhow::Result<()> {
+    let mut cluster = coordinators(false).await?;
+    slow_down(&cluster, &[cluster.follower().await?])?;
+    keeps_and_replaces_its_leader(&mut cluster).await
+}
 
-    #[tokio::test]
-    async fn members_with_one_fast_and_one_slow_disk_elect_a_leader() -> anyhow::Result<()> {
-        let mut cluster = coordinators(false).await?;
-        slow_down(&cluster, &[cluster.follower().await?])?;
-        keeps_and_replaces_its_leader(&mut cluster).await
-    }
-
-    #[tokio::test]
-    async fn a_transfer_takes_one_election_when_all_disks_are_slow() -> anyhow::Result<()> {
-        let cluster = coordinators(false).await?;
-        for (weight, millis) in [(1, 450), (2, 450), (3, 800), (4, 800)] {
-            for name in cluster.coordinators() {
-                let disk = cluster.server(&name)?.faults()?;
-                disk.slow_disk(Duration::from_millis(millis))?;
-            }
-            let successor = cluster.follower().await?;
-            write(&cluster, &successor, weight).await?;
-            let term = cluster.status(&successor)?.term;
-            cluster.hand_over(&successor).await?;
-            write(&cluster, &successor, weight + 10).await?;
-            let elections = cluster.status(&successor)?.term - term;
-            ensure!(
-                elections == 1,
-                "{elections} elections:\n{}",
-                cluster.shown_logs()
-            );
+#[tokio::test]
+async fn a_transfer_takes_one_election_when_all_disks_are_slow() -> anyhow::Result<()> {
+    let cluster = coordinators(false).await?;
+    for (weight, millis) in [(1, 450), (2, 450), (3, 800), (4, 800)] {
+        for name in cluster.coordinators() {
+            let disk = cluster.server(&name)?.faults()?;
+            disk.slow_disk(Duration::from_millis(millis))?;
         }
-        Ok(())
+        let successor = cluster.follower().await?;
+        write(&cluster, &successor, weight).await?;
+        let term = cluster.status(&successor)?.term;
+        cluster.hand_over(&successor).await?;
+        write(&cluster, &successor, weight + 10).await?;
+        let elections = cluster.status(&successor)?.term - term;
+        ensure!(
+            elections == 1,
+            "{elections} elections:\n{}",
+            cluster.shown_logs()
+        );
     }
+    Ok(())
+}
 
-    #[tokio::test(flavor = "multi_thread")]
-    async fn a_leader_far_from_the_object_store_hands_over_to_the_only_fast_member()
-    -> anyhow::Result<()> {
-        hands_over_and_names(Part::Store, 2000, "object_store").await
-    }
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_far_from_the_object_store_hands_over_to_the_only_fast_member()
+-> anyhow::Result<()> {
+    hands_over_and_names(Part::Store, 2000, "object_store").await
+}
 
-    #[tokio::test(flavor = "multi_thread")]
-    async fn a_worker_behind_a_load_balancer_stays_joined() -> anyhow::Result<()> {
-        let mut slowed = with_one_worker(Part::Delay).await?;
-        slowed.balance_worker()?;
-        let reign = slowed.reign().await;
-        for _ in 0..5 {
-            slowed.prove("c1").await?;
-        }
-        let log = slowed.cluster.server("w1")?.log()?;
-        let joins = log
-            .lines()
-            .filter(|it| it.contains("joined the coordinators") && it.contains("localhost"));
-        ensure!(joins.count() == 1 || slowed.reign().await != reign, "{log}");
-        Ok(())
+#[tokio::test(flavor = "multi_thread")]
+async fn a_worker_behind_a_load_balancer_stays_joined() -> anyhow::Result<()> {
+    let mut slowed = with_one_worker(Part::Delay).await?;
+    slowed.balance_worker()?;
+    let reign = slowed.reign().await;
+    for _ in 0..5 {
+        slowed.prove("c1").await?;
     }
+    let log = slowed.cluster.server("w1")?.log()?;
+    let joins = log
+        .lines()
+        .filter(|it| it.contains("joined the coordinators") && it.contains("localhost"));
+    ensure!(joins.count() == 1 || slowed.reign().await != reign, "{log}");
+    Ok(())
+}
 
-    #[tokio::test(flavor = "multi_thread")]
-    async fn a_worker_names_its_own_slow_disk_and_link() -> anyhow::Result<()> {
-        let slowed = with_one_worker(Part::Delay).await?;
-        let cluster = &slowed.cluster;
-        slowed.slow("w1", Part::Disk, 400)?;
-        slowed.slow("w1", Part::Delay, 400)?;
-        let page = |path| {
-            anyhow::Ok(String::from_utf8(
-                http::get(cluster.metrics("w1")?, path)?.body,
-            )?)
-        };
-        for (label, words) in [("disk", "a sync"), ("link", "a round trip")] {
-            let series = format!("aureole_slow_part_seconds{{member=\"worker\",part=\"{label}\"}}");
-            let sentence = format!("this worker is slow: {words}");
-            eventually(&sentence, || async {
-                let is_named = page("/metrics")?.contains(&series)
-                    && page("/health/ready")?.contains(&sentence)
-                    && cluster.server("w1")?.log()?.contains(&sentence);
-                Ok(is_named.then_some(()))
-            })
-            .await?;
-        }
-        Ok(())
+#[tokio::test(flavor = "multi_thread")]
+async fn a_worker_names_its_own_slow_disk_and_link() -> anyhow::Result<()> {
+    let slowed = with_one_worker(Part::Delay).await?;
+    let cluster = &slowed.cluster;
+    slowed.slow("w1", Part::Disk, 400)?;
+    slowed.slow("w1", Part::Delay, 400)?;
+    let page = |path| {
+        anyhow::Ok(String::from_utf8(
+            http::get(cluster.metrics("w1")?, path)?.body,
+        )?)
+    };
+    for (label, words) in [("disk", "a sync"), ("link", "a round trip")] {
+        let series = format!("aureole_slow_part_seconds{{member=\"worker\",part=\"{label}\"}}");
+        let sentence = format!("this worker is slow: {words}");
+        eventually(&sentence, || async {
+            let is_named = page("/metrics")?.contains(&series)
+                && page("/health/ready")?.contains(&sentence)
+                && cluster.server("w1")?.log()?.contains(&sentence);
+            Ok(is_named.then_some(()))
+        })
+        .await?;
     }
+    Ok(())
+}
 
-    /// The input travels for 14 s: to the leader, and from there to both followers.
-    #[tokio::test(flavor = "multi_thread")]
-    async fn a_large_input_is_accepted_over_slow_lines_between_all_members() -> anyhow::Result<()> {
-        let slowed = with_one_worker(Part::Rate).await?;
-        let follower = slowed.cluster.follower().await?;
-        slowed.prove(&follower).await?;
-        for name in slowed.cluster.coordinators() {
-            slowed.slow(&name, Part::Rate, 5)?;
-        }
-        if let Some(id) = timeout(PATIENCE, slowed.submit(&follower, 3_000_000)).await? {
-            timeout(PATIENCE, slowed.finish(&follower, &id)).await??;
-        }
-        Ok(())
+/// The input travels for 14 s: to the leader, and from there to both followers.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_large_input_is_accepted_over_slow_lines_between_all_members() -> anyhow::Result<()> {
+    let slowed = with_one_worker(Part::Rate).await?;
+    let follower = slowed.cluster.follower().await?;
+    slowed.prove(&follower).await?;
+    for name in slowed.cluster.coordinators() {
+        slowed.slow(&name, Part::Rate, 5)?;
     }
+    if let Some(id) = timeout(PATIENCE, slowed.submit(&follower, 3_000_000)).await? {
+        timeout(PATIENCE, slowed.finish(&follower, &id)).await??;
+    }
+    Ok(())
 }

@@ -280,38 +280,33 @@ fn a_built_port_proves_the_authors_statement_and_has_one_digest_in_every_folder(
     proved.text().map(drop)
 }
 
-mod suite_core {
-    use super::*;
-
-    #[test]
-    fn a_port_begins_in_the_authors_workspace_with_the_halo2_that_they_locked() -> anyhow::Result<()>
-    {
-        let author = team(HALO2)?;
-        run(&author, "team", "cargo update halo2_proofs --precise 0.4.1")?;
-        let lock = fs::read(author.path().join("team/Cargo.lock"))?;
-        std::os::unix::fs::symlink(checkout()?, author.path().join("sdk"))?;
-        for (name, sdk) in [("carried", ""), ("linked", " --sdk ../sdk")] {
-            run(
-                &author,
-                "team",
-                &format!("aureole plugin new {name} --from acme{sdk}"),
-            )?;
-            let tree = run(&author, &format!("team/{name}"), "cargo tree --locked")?;
-            assert!(
-                tree.contains("halo2_proofs v0.4.1") && !tree.contains("halo2_proofs v0.4.2"),
-                "{tree}"
-            );
-        }
-        assert!(lock == fs::read(author.path().join("team/Cargo.lock"))?);
-
-        run(&author, "team", "cargo update halo2_proofs --precise 0.4.2")?;
-        let refused = author.run(&["plugin", "build", "team/carried", "--locked"])?;
-        let change = "team/Cargo.lock has halo2_proofs 0.4.2 in place of the plugin's 0.4.1";
+#[test]
+fn a_port_begins_in_the_authors_workspace_with_the_halo2_that_they_locked() -> anyhow::Result<()> {
+    let author = team(HALO2)?;
+    run(&author, "team", "cargo update halo2_proofs --precise 0.4.1")?;
+    let lock = fs::read(author.path().join("team/Cargo.lock"))?;
+    std::os::unix::fs::symlink(checkout()?, author.path().join("sdk"))?;
+    for (name, sdk) in [("carried", ""), ("linked", " --sdk ../sdk")] {
+        run(
+            &author,
+            "team",
+            &format!("aureole plugin new {name} --from acme{sdk}"),
+        )?;
+        let tree = run(&author, &format!("team/{name}"), "cargo tree --locked")?;
         assert!(
-            refused.code != Some(0) && refused.stderr.contains(change),
-            "{}",
-            refused.stderr
+            tree.contains("halo2_proofs v0.4.1") && !tree.contains("halo2_proofs v0.4.2"),
+            "{tree}"
         );
-        Ok(())
     }
+    assert!(lock == fs::read(author.path().join("team/Cargo.lock"))?);
+
+    run(&author, "team", "cargo update halo2_proofs --precise 0.4.2")?;
+    let refused = author.run(&["plugin", "build", "team/carried", "--locked"])?;
+    let change = "team/Cargo.lock has halo2_proofs 0.4.2 in place of the plugin's 0.4.1";
+    assert!(
+        refused.code != Some(0) && refused.stderr.contains(change),
+        "{}",
+        refused.stderr
+    );
+    Ok(())
 }

@@ -170,66 +170,61 @@ fn an_old_rayon_stays_and_the_user_hears_that_it_needs_threads() {
     }
 }
 
-mod suite_core {
-    use super::*;
+#[test]
+fn the_printed_change_is_short_and_is_all_that_differs_from_upstream() {
+    let wallet = wallet();
+    let upstream = wallet.source_of("halo2_proofs");
+    let before = wallet.files();
+    let diff = wallet.patch(&["diff", "--verifier"]).unwrap();
+    assert_eq!(wallet.files(), before);
+    assert!(diff.lines().count() < 150, "{diff}");
 
-    #[test]
-    fn the_printed_change_is_short_and_is_all_that_differs_from_upstream() {
-        let wallet = wallet();
-        let upstream = wallet.source_of("halo2_proofs");
-        let before = wallet.files();
-        let diff = wallet.patch(&["diff", "--verifier"]).unwrap();
-        assert_eq!(wallet.files(), before);
-        assert!(diff.lines().count() < 150, "{diff}");
-
-        wallet.patch(&["--verifier"]).unwrap();
-        for (name, ours) in wallet.files() {
-            let Some(name) = name.strip_prefix("aureole-patch/halo2_proofs-0.3.2/upstream/src/")
-            else {
-                continue;
-            };
-            let theirs = std::fs::read_to_string(upstream.join("src").join(name)).unwrap();
-            for (sign, these, those) in [('+', &ours, &theirs), ('-', &theirs, &ours)] {
-                for line in these.lines().filter(|line| !those.contains(line)) {
-                    assert!(diff.contains(&format!("{sign}{line}\n")), "{name}: {line}");
-                }
+    wallet.patch(&["--verifier"]).unwrap();
+    for (name, ours) in wallet.files() {
+        let Some(name) = name.strip_prefix("aureole-patch/halo2_proofs-0.3.2/upstream/src/") else {
+            continue;
+        };
+        let theirs = std::fs::read_to_string(upstream.join("src").join(name)).unwrap();
+        for (sign, these, those) in [('+', &ours, &theirs), ('-', &theirs, &ours)] {
+            for line in these.lines().filter(|line| !those.contains(line)) {
+                assert!(diff.contains(&format!("{sign}{line}\n")), "{name}: {line}");
             }
         }
     }
+}
 
-    #[test]
-    fn check_names_a_changed_file_and_a_halo2_that_the_patch_has_missed() {
-        let wallet = Workspace::new("halo2_proofs = '0.3'");
-        assert!(
-            wallet
-                .patch(&["check"])
-                .unwrap_err()
-                .contains("not patched")
-        );
+#[test]
+fn check_names_a_changed_file_and_a_halo2_that_the_patch_has_missed() {
+    let wallet = Workspace::new("halo2_proofs = '0.3'");
+    assert!(
+        wallet
+            .patch(&["check"])
+            .unwrap_err()
+            .contains("not patched")
+    );
+    wallet.patch(&[]).unwrap();
+    for file in ["kernels/src/fft.rs", "upstream/src/plonk/prover.rs"] {
+        wallet.write(&format!("aureole-patch/halo2_proofs-0.3.5/{file}"), "");
+        assert!(wallet.patch(&["check"]).unwrap_err().contains(file));
         wallet.patch(&[]).unwrap();
-        for file in ["kernels/src/fft.rs", "upstream/src/plonk/prover.rs"] {
-            wallet.write(&format!("aureole-patch/halo2_proofs-0.3.5/{file}"), "");
-            assert!(wallet.patch(&["check"]).unwrap_err().contains(file));
-            wallet.patch(&[]).unwrap();
-        }
+    }
 
-        wallet.write(
-            "Cargo.toml",
-            &wallet.files()["Cargo.toml"].replace("'0.3'", "'=0.4.2'"),
-        );
-        wallet.cargo(&["fetch"]);
-        let error = wallet.patch(&["check"]).unwrap_err();
-        assert!(
-            error.contains("halo2_proofs 0.4.2") && error.contains("not patched"),
-            "{error}"
-        );
-        wallet.patch(&[]).unwrap();
-        wallet.patch(&["check"]).unwrap();
-        assert!(
+    wallet.write(
+        "Cargo.toml",
+        &wallet.files()["Cargo.toml"].replace("'0.3'", "'=0.4.2'"),
+    );
+    wallet.cargo(&["fetch"]);
+    let error = wallet.patch(&["check"]).unwrap_err();
+    assert!(
+        error.contains("halo2_proofs 0.4.2") && error.contains("not patched"),
+        "{error}"
+    );
+    wallet.patch(&[]).unwrap();
+    wallet.patch(&["check"]).unwrap();
+    assert!(
         wallet
             .files()
             .iter()
             .all(|(name, text)| !name.contains("0.3.5") && !text.contains("halo2_proofs-0.3.5"))
     );
-    }
 }

@@ -78,11 +78,7 @@ fn each_release_in_between_gives_its_own_keys_and_proofs() {
     }
 }
 
-mod suite_core {
-    use super::*;
-
-    #[test]
-    fn the_newest_release_gives_its_own_keys_and_proofs() {
-        compare("0.4.2", "0.6.0", &[]);
-    }
+#[test]
+fn the_newest_release_gives_its_own_keys_and_proofs() {
+    compare("0.4.2", "0.6.0", &[]);
 }

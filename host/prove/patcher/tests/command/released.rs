@@ -67,14 +67,10 @@ fn its_folder_updates_from_itself_to_what_a_first_run_with_its_options_writes() 
     }
 }
 
-mod suite_core {
-    use super::*;
-
-    #[test]
-    fn its_patch_is_undone_to_the_byte() {
-        for release in RELEASES {
-            undo(&patched_by(release));
-        }
+#[test]
+fn its_patch_is_undone_to_the_byte() {
+    for release in RELEASES {
+        undo(&patched_by(release));
     }
 }
 
