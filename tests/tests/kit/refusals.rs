@@ -1,8 +1,10 @@
 //! What the kit refuses, and that it says what to do.
 
-use aureole_tests::{fixture, plugin_path};
+use std::os::unix::fs::PermissionsExt as _;
 
-use crate::author::Author;
+use aureole_tests::{binary, fixture, plugin_path};
+
+use crate::author::{Author, ran};
 
 fn refusal(author: &Author, arguments: &[&str]) -> anyhow::Result<String> {
     let ran = author.run(arguments)?;
@@ -61,6 +63,43 @@ fn a_crate_that_exports_nothing_is_refused_with_the_macro_it_lacks() -> anyhow::
     )?;
     let said = refusal(&author, &["plugin", "build", "circles"])?;
     assert!(said.contains("aureole_sdk::export!"), "{said}");
+    Ok(())
+}
+
+#[test]
+fn wide_arithmetic_is_refused_from_a_compiler_that_can_get_it_wrong() -> anyhow::Result<()> {
+    let author = Author::new(None)?;
+    author.write(
+        "Cargo.toml",
+        "[package]\nname = 'wide'\nedition = '2024'\n[lib]\npath = 'lib.rs'\ncrate-type = ['cdylib']",
+    )?;
+    author.write(
+        "lib.rs",
+        r#"#![feature(wasm_target_feature)]
+        #[target_feature(enable = "wide-arithmetic")]
+        #[unsafe(no_mangle)]
+        extern "C" fn high(a: u64, b: u64) -> u64 { (a as u128 * b as u128 >> 64) as u64 }"#,
+    )?;
+    // The build knows an old LLVM only by this line, so the test needs no second toolchain.
+    author.write(
+        "rustc",
+        r#"#!/bin/sh
+        PATH=$REAL_PATH
+        [ "$1" = -vV ] || exec rustc "$@"
+        rustc -vV | sed 's/^LLVM version: .*/LLVM version: 22.1.2/'"#,
+    )?;
+    let rustc = author.path().join("rustc");
+    std::fs::set_permissions(rustc, std::fs::Permissions::from_mode(0o755))?;
+    let path = std::env::var("PATH")?;
+    let mut build = author.program(&binary()?)?;
+    build
+        .args(["plugin", "build", "."])
+        .env("PATH", format!("{}:{path}", author.path().display()))
+        .env("REAL_PATH", path)
+        .env_remove("CARGO_TARGET_DIR");
+    let built = ran(&mut build)?;
+    assert_eq!(built.code, Some(1));
+    assert!(built.stderr.contains("LLVM before 23"), "{built:?}");
     Ok(())
 }
 
