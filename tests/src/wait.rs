@@ -7,9 +7,9 @@ use std::{
 
 use anyhow::bail;
 
-/// How long a story waits for anything: a slow machine that runs all tests at once makes a proof
-/// within it. Only a failure takes this long.
-pub const PATIENCE: Duration = Duration::from_secs(120);
+/// How long a story waits for anything. Only a failure takes this long. A prover has a low priority, so on a slow
+/// machine that runs all tests at once, a proof of some seconds can take more than a minute.
+pub const PATIENCE: Duration = Duration::from_secs(300);
 
 /// How often a condition is looked at: other processes cannot tell us when it comes true.
 const LOOK: Duration = Duration::from_millis(20);

@@ -3,19 +3,20 @@
 use std::time::Duration;
 
 use aureole_client::rest::TaskState;
-use aureole_tests::{Busy, Node, eventually, http, preimage_input};
+use aureole_tests::{Busy, Node, PATIENCE, eventually, http, preimage_input};
 
 /// The default drain and some room: a slow machine runs all tests at once.
 const IN_TIME: Duration = Duration::from_secs(60);
 
 #[tokio::test]
 async fn a_stopped_node_lets_a_running_proof_finish() -> anyhow::Result<()> {
-    let Busy { mut node, task, .. } = Busy::proving("drain_ms = 60000").await?;
+    // The drain is longer than the wait below, so the node must stop because its proof is done.
+    let Busy { mut node, task, .. } = Busy::proving("drain_ms = 3600000").await?;
     let queued = node
         .client()?
         .submit_to("preimage", &preimage_input(1))
         .await?;
-    node.stop(IN_TIME)?;
+    node.stop(PATIENCE)?;
     node.restart()?;
     let finished = node.client()?.task(&task.id, Duration::ZERO).await?;
     assert_eq!(finished.state, TaskState::Done, "{finished:?}");
