@@ -1,7 +1,7 @@
 /**
  * The hashes and Merkle trees of Aureole's circuits, for a backend. They need no node.
  *
- * This module is apart from the client, because only it needs another package. `hashes.d.mts` has the types.
+ * `hashes.d.mts` has the types.
  */
 
 export { merkleLeaf, poseidon, toElement } from "./src/poseidon.mjs";

@@ -1,11 +1,8 @@
 /** Poseidon over both fields, as the SDK and the first-party plugins compute it. */
 
-// Version 2 of this package has no CommonJS, which Jest's defaults need.
-import { Field } from "@noble/curves/abstract/modular.js";
-import { grainGenConstants } from "@noble/curves/abstract/poseidon.js";
-
 import { bytesOf, hex, only } from "./encode.mjs";
 import { elementOf, fieldOf, listOf, MODULI, toHex } from "./fields.mjs";
+import { constantsOf } from "./grain.mjs";
 
 /** Those of halo2_gadgets' `P128Pow5T3`, and those of circomlib for two inputs. */
 const FULL_ROUNDS = 8;
@@ -73,14 +70,12 @@ export function hash(elements, field) {
 }
 
 /**
- * The package's own permutation reduces after every sum, and takes almost twice as long.
  * @param {import("./fields.mjs").Field} field
  * @returns {(state: bigint[]) => bigint[]}
  */
 function permutation(field) {
   const modulus = MODULI[field];
-  const shape = { Fp: Field(modulus), t: 3, roundsFull: FULL_ROUNDS, roundsPartial: PARTIAL_ROUNDS[field] };
-  const { mds, roundConstants } = grainGenConstants(shape);
+  const { matrix, roundConstants } = constantsOf(modulus, FULL_ROUNDS, PARTIAL_ROUNDS[field]);
   const fifthPower = (/** @type {bigint} */ word) => {
     const square = (word * word) % modulus;
     return (square * square * word) % modulus;
@@ -91,6 +86,6 @@ function permutation(field) {
       const x = fifthPower(words[0] + constants[0]);
       const y = isFull ? fifthPower(words[1] + constants[1]) : words[1] + constants[1];
       const z = isFull ? fifthPower(words[2] + constants[2]) : words[2] + constants[2];
-      return mds.map((row) => (row[0] * x + row[1] * y + row[2] * z) % modulus);
+      return matrix.map((row) => (row[0] * x + row[1] * y + row[2] * z) % modulus);
     }, state);
 }

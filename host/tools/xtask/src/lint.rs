@@ -10,11 +10,10 @@ use crate::{shell, tidy, tools};
 const PYPI: [&str; 2] = ["ruff==0.17.9", "mypy==2.5.0"];
 
 /// The linters, then the packages whose types the scripts use.
-const NPM: [&str; 6] = [
+const NPM: [&str; 5] = [
     "@biomejs/biome@2.6.13",
     tools::TYPESCRIPT,
     "@types/node@26.6.13",
-    "@noble/curves@1.9.8",
     tools::SOLC,
     tools::VIEM,
 ];

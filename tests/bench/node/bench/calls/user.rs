@@ -7,7 +7,6 @@ use std::{env, fs};
 
 use anyhow::Context as _;
 use aureole_client::rest::{Task, TaskRequest};
-use aureole_servers::npm_folder;
 use aureole_tests::circom::succeed;
 use aureole_tests::{KEY, Node, Options, PATIENCE, binary, modules, params_dir};
 use tempfile::TempDir;
@@ -20,12 +19,9 @@ const CLIENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../host/client");
 /// The folder of all that calls write.
 const OUTPUTS: &str = "outputs";
 
-/// What the TypeScript client depends on.
-const NOBLE: &str = "@noble/curves@1.9.8";
-
-/// Installs the program and both npm packages. The arguments are their places, after that of `NOBLE`.
-const INSTALL: &str = r#"cp -RL "$1/node_modules" . && ln -s "$2" aureole &&
-    cp -R "$3" node_modules/aureole && cp -R "$4" node_modules/aureole-verify &&
+/// Installs the program and both npm packages. The arguments are their places.
+const INSTALL: &str = r#"mkdir node_modules && ln -s "$1" aureole &&
+    cp -R "$2" node_modules/aureole && cp -R "$3" node_modules/aureole-verify &&
     cd node_modules/aureole-verify && node embed.mjs"#;
 
 /// What every script of a language begins with.
@@ -70,7 +66,6 @@ impl User {
         fs::create_dir(home.path().join(OUTPUTS))?;
         let mut install = Command::new("sh");
         install.args(["-c", INSTALL, "install"]);
-        install.arg(npm_folder("calls", &[NOBLE], &[])?);
         install.arg(binary()?);
         install.arg(Path::new(CLIENTS).join("typescript"));
         install.arg(modules("host/verify/page/web"));
