@@ -129,6 +129,7 @@ jobs:
           sudo apt-get install --yes --no-install-recommends prometheus shellcheck
       - uses: hashicorp/setup-terraform@dfe3c3f87815947d99a8997f908cb6525fc44e9e # v4.0.1
         with:
+          terraform_version: 1.15.5
           terraform_wrapper: false
       # It installs the other validators. The containers are tried below, with the image from source.
       - name: Check
