@@ -10,7 +10,8 @@ use std::{
 use halo2_axiom::{
     SerdeFormat::RawBytes,
     halo2curves::bn256::{Bn256, Fr, G1Affine},
-    plonk::*,
+    // The two functions are named, because `ipa::commitment` has others of the same names.
+    plonk::{create_proof, verify_proof, *},
     poly::{
         VerificationStrategy as _,
         commitment::{Params as _, ParamsProver as _},
