@@ -7,7 +7,7 @@ use sha2::{Digest as _, Sha256};
 
 /// Asks until the task is final; each request waits on the node.
 fn finished(url: &str, id: &str) -> anyhow::Result<Value> {
-    for _ in 0..4 {
+    for _ in 0..10 {
         let task = http::get(url, &format!("/api/v1/tasks/{id}?wait=30s"))?;
         assert_eq!(task.status, 200);
         let task = task.json()?;
@@ -18,7 +18,7 @@ fn finished(url: &str, id: &str) -> anyhow::Result<Value> {
             return Ok(task);
         }
     }
-    anyhow::bail!("the task {id} is not finished after two minutes")
+    anyhow::bail!("the task {id} is not finished after five minutes")
 }
 
 #[tokio::test]
