@@ -99,7 +99,8 @@ fn exercise<F: Coordinate>(lanes: Lanes<F>) -> AnyVector<F> {
     a
 }
 
-/// Whether the first is faster for every curve of this build.
+/// Whether the first is faster for most curves of this build. One curve must not decide for the others: doubles only
+/// draw level for BLS12-381 on cores where they save a third for BN254.
 fn wins(next: Arithmetic, best: Arithmetic) -> bool {
     let curves = [
         wins_in::<pasta_curves::Fq>,
@@ -108,7 +109,7 @@ fn wins(next: Arithmetic, best: Arithmetic) -> bool {
         #[cfg(feature = "bls12-381")]
         wins_in::<midnight_curves::Fp>,
     ];
-    curves.iter().all(|wins| wins([next, best]))
+    2 * curves.iter().filter(|wins| wins([next, best])).count() > curves.len()
 }
 
 /// Times additions as an MSM makes them. Of all kernels, they unpack the most for each product.
