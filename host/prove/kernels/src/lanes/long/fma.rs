@@ -6,7 +6,8 @@
 //! The four low limbs of a reduced element and of a factor are at most [`LIMB_MAX`] in size. The last limb is at most
 //! [`Fma::TOP_MAX`], and a factor's is at most twice that. Products need [the default rounding](crate::rounding).
 //!
-//! BLS12-381's coordinates have eight limbs of 48 bits in the same way, and [a product of their own](wide).
+//! BLS12-381's coordinates have eight limbs of 48 bits in the same way, and [a product of their own](wide). There
+//! all limbs of a factor are at most twice those of a reduced element.
 
 mod product;
 mod sum;
@@ -21,7 +22,10 @@ use self::{
     sum::{Bounded, Sum},
     terms::{Operand, Product, Scaling, Square},
 };
-use super::{Form, LIMBS_MAX, Number, Prepared, VectorOf, limb_count, limbs, register::Register};
+use super::{
+    Form, LIMBS_MAX, Number, Prepared, VectorOf, limb_count, limbs,
+    register::{Doubles, Part, Register},
+};
 use crate::{
     Coordinate,
     field::{bits_from, power_of_two, subtract},
@@ -146,6 +150,20 @@ impl<F: Coordinate, R: Register> Fma<F, R> {
         a
     }
 
+    /// Moves the whole part of the first limb to the second.
+    #[inline(always)]
+    fn carry<D: Doubles>(limbs: &mut [D]) {
+        let (whole, rest) = limbs[0].rounded();
+        (limbs[0], limbs[1]) = (rest, whole.fma(D::double(1.0 / Self::BASE), limbs[1]));
+    }
+
+    /// All limbs carry at once, so each ends within 4 / B of its range.
+    #[inline(always)]
+    fn carried(mut a: Number<R>) -> Number<R> {
+        unrolled!(i in [6 5 4 3 2 1 0] below Self::LAST, { Self::carry(&mut a[i..]); });
+        a
+    }
+
     /// Carries until the low limbs are at least 0 and below 1.
     #[inline(always)]
     fn unsigned(mut a: Number<R>) -> Number<R> {
@@ -192,18 +210,17 @@ impl<F: Coordinate, R: Register> Form<F, R> for Fma<F, R> {
         let times = a[Self::LAST]
             .fma(R::double(1.0 / Self::PRIME[Self::LAST]), large)
             .fsub(large);
-        Self::factor(&Self::less_primes(*a, times))
+        Self::carried(Self::less_primes(*a, times))
     }
 
-    /// All limbs carry at once, so each ends within 4 / B of its range.
+    /// A wide product has room for one operand with limbs of twice the size.
     #[inline(always)]
     fn factor(a: &Number<R>) -> Number<R> {
-        let mut a = *a;
-        unrolled!(i in [6 5 4 3 2 1 0] below Self::LAST, {
-            let (whole, rest) = a[i].rounded();
-            (a[i], a[i + 1]) = (rest, whole.fma(R::double(1.0 / Self::BASE), a[i + 1]));
-        });
-        a
+        if const { is_wide::<F>() } {
+            *a
+        } else {
+            Self::carried(*a)
+        }
     }
 
     #[inline(always)]

@@ -95,10 +95,12 @@ fn a_slightly_larger_limb_does_not_fit_a_chain() {
     folds_are_exact::<pasta_curves::Fp>(SPARSE_FOLDED_MAX + 0.06);
 }
 
-/// The largest size of a limb of a reduced element, or of one that is `times` as large at the top.
+/// The largest size of a limb of a reduced element, or of a factor that is `times` as large.
 fn bound<F: Coordinate>(limb: usize, times: f64) -> f64 {
+    let low = 0.5 + (LIMB_MAX - 0.5) * B / Fma::<F, TwoYmm>::BASE;
     match limb < Fma::<F, TwoYmm>::LAST {
-        true => 0.5 + (LIMB_MAX - 0.5) * B / Fma::<F, TwoYmm>::BASE,
+        true if is_wide::<F>() => times * low,
+        true => low,
         false => times * Fma::<F, TwoYmm>::TOP_MAX,
     }
 }

@@ -1,7 +1,8 @@
 //! The product of two coordinates of BLS12-381, which have eight limbs with B = 2^48.
 //!
 //! A double holds every multiple of 1 / B up to 32. That is so much room that no sum needs a carry on its way, and the
-//! bounds can stand here once. They are those of `a b + c d`, whose low limbs are at most a half:
+//! bounds can stand here once. They are those of `a b + c d`, whose low limbs are at most a half. They also hold for
+//! `a b` with a factor, which has half as many terms of twice the size:
 //!
 //! | part | products in a column | its chain moves by | its low part, times B |
 //! |---|---|---|---|
@@ -10,14 +11,22 @@
 //! | the quotient, which is below 6.8 B, times p | 1 | 3.4 | 0.5 |
 //!
 //! So a chain stays within 8 of its start, and a limb below 22.
+//!
+//! The processor's decoder limits the speed of this much code, above all on a core with two threads. So with AVX2 both
+//! halves of the lanes run the same instructions, and no instruction only copies a register.
 
 use std::{mem::MaybeUninit, slice};
 
-use super::{Fma, Form as _, LIMBS_MAX, Number, Register, VectorOf, centred, limb_count, limbs};
+use super::{Doubles, Fma, Form as _, LIMBS_MAX, Number, Part, Register, VectorOf, centred};
 use crate::{
     Coordinate,
     field::power_of_two,
-    lanes::{LANES, avx2::in_memory, limbs::unrolled, width::cast},
+    lanes::{
+        LANES,
+        avx2::in_memory,
+        limbs::unrolled,
+        width::{cast, cast_mut},
+    },
 };
 
 pub(super) const BITS: usize = 48;
@@ -30,68 +39,92 @@ pub(super) const PRIMES_LEFT: f64 = 0.95;
 /// Between 16 and 32, a double is rounded to a multiple of 1 / B.
 const CHAIN_START: f64 = 24.0;
 
-/// The limbs of an operand. They are read from memory at each use, which leaves the registers to the sums.
-type Operand<'a> = &'a [[u64; LANES]];
+/// Two references to the same value, which the compiler takes for different ones.
+///
+/// A multiply-add overwrites an operand. To read that from memory again takes one instruction less than to copy it.
+type Twice<'a, T> = [&'a T; 2];
+
+/// The weights of limbs 9 to 15 modulo p, in all lanes.
+#[repr(align(64))]
+struct Folds([[[u64; LANES]; LIMBS_MAX]; 7]);
 
 /// A column of a product. The chain rounds each product to what belongs to the next column, and `low` has the rest.
 #[derive(Clone, Copy)]
-struct Column<R> {
-    chain: R,
-    low: R,
+struct Column<D> {
+    chain: D,
+    low: D,
 }
 
-impl<R: Register> Column<R> {
+impl<D: Doubles> Column<D> {
     #[inline(always)]
     fn new() -> Self {
         Self {
-            chain: R::double(CHAIN_START),
+            chain: D::double(CHAIN_START),
             // The compiler leaves out an addition of this zero, but not of the positive one.
-            low: R::double(-0.0),
+            low: D::double(-0.0),
         }
     }
 
+    /// `b` and `b_again` are equal.
     #[inline(always)]
-    fn add(&mut self, a: R, b: R) {
+    fn add(&mut self, a: D, [b, b_again]: [D; 2]) {
         let moved = a.fma(b, self.chain);
-        self.low = self.low.fadd(a.fma(b, self.chain.fsub(moved))).finished();
-        self.chain = moved;
+        let rest = a.fma(b_again, self.chain.fsub(moved));
+        (self.chain, self.low) = (moved, self.low.fadd(rest).finished());
     }
 
     /// Adds its two parts to the first two limbs.
     #[inline(always)]
-    fn close(self, limbs: &mut [R]) {
-        limbs[0] = self.low.fma(R::double(B), limbs[0]);
-        limbs[1] = limbs[1].fadd(self.chain.fsub(R::double(CHAIN_START)));
+    fn close(self, limbs: &mut [D]) {
+        limbs[0] = self.low.fma(D::double(B), limbs[0]);
+        limbs[1] = limbs[1].fadd(self.chain.fsub(D::double(CHAIN_START)));
     }
 }
 
-/// Adds the products of limb `i` of `a` to a column. For a square, `b` has the limbs of `a` doubled.
-#[inline(always)]
-fn add_terms<R: Register, const SQUARE: bool, const PAIR: bool>(
-    sum: &mut Column<R>,
-    (column, i): (usize, usize),
-    [a, b, c, d]: [Operand<'_>; 4],
-) {
-    let j = column.wrapping_sub(i);
-    if j < LIMBS_MAX && (j <= i || !SQUARE) {
-        let b = if SQUARE && j == i { a } else { b };
-        sum.add(R::load(&a[i]), R::load(&b[j]));
-        if PAIR {
-            sum.add(R::load(&c[i]), R::load(&d[j]));
-        }
+/// `a b` in one part of the lanes. For a square, `b` has the limbs of `a` doubled.
+#[derive(Clone, Copy)]
+struct Product<'a> {
+    a: &'a [[u64; LANES]],
+    b: Twice<'a, [[u64; LANES]]>,
+    part: usize,
+}
+
+impl Product<'_> {
+    /// Adds its terms to four columns, up to the `last`. Each step of a chain waits for the one before, so the
+    /// columns take turns.
+    #[inline(always)]
+    fn add_to<P: Part, const SQUARE: bool>(
+        self,
+        sums: &mut [Column<P>; 4],
+        first: usize,
+        last: usize,
+    ) {
+        unrolled!(i in [0 1 2 3 4 5 6 7] {
+            let a = P::load_part(&self.a[i], self.part);
+            unrolled!(side in [0 1 2 3] {
+                let j = (first + side).wrapping_sub(i);
+                if SQUARE && j == i && first + side <= last {
+                    sums[side].add(a, [a; 2]);
+                } else if j < LIMBS_MAX && (j < i || !SQUARE) && first + side <= last {
+                    let b = [P::load_part(&self.b[0][j], self.part), P::load_part(&self.b[1][j], self.part)];
+                    sums[side].add(a, b);
+                }
+            });
+        });
     }
 }
 
 impl<F: Coordinate, R: Register> Fma<F, R> {
-    /// The weights of limbs 9 to 15 modulo p.
-    const WIDE_FOLDS: [Number<f64>; 7] = {
-        let mut folds = [[0.0; LIMBS_MAX]; 7];
-        unrolled!(i in [0 1 2 3 4 5 6] { folds[i] = centred::<F>(power_of_two(BITS * (9 + i), F::ORDER)); });
-        folds
+    const WIDE_FOLDS: Folds = {
+        let mut folds = [[[0; LANES]; LIMBS_MAX]; 7];
+        unrolled!(i in [0 1 2 3 4 5 6] {
+            let weight = centred::<F>(power_of_two(BITS * (9 + i), F::ORDER));
+            unrolled!(j in [0 1 2 3 4 5 6 7] { folds[i][j] = [weight[j].to_bits(); LANES]; });
+        });
+        Folds(folds)
     };
 
-    /// As [`Form::product`](super::Form::product). Two columns are summed at a time, because each step of a chain waits
-    /// for the one before.
+    /// As [`Form::product`](super::Form::product).
     #[inline(always)]
     pub(super) fn wide_product<const SQUARE: bool, const PAIR: bool>(
         [a, b, c, d]: [&VectorOf<F>; 4],
@@ -99,53 +132,66 @@ impl<F: Coordinate, R: Register> Fma<F, R> {
         debug_assert!(crate::rounding::is_default());
         // This aligns the stack. Otherwise a register that is spilled there can lie across two pages, which is slow.
         in_memory(&MaybeUninit::<R>::uninit());
-        let mut doubled = VectorOf::<F>::default();
+        let (mut doubled, mut out) = (VectorOf::<F>::default(), VectorOf::<F>::default());
         if SQUARE {
             Self::store(&mut doubled, &Self::sum(a, a));
         }
-        let operand = |vector| cast(slice::from_ref(in_memory(vector)));
         let b = if SQUARE { &doubled } else { b };
-        let operands = [operand(a), operand(b), operand(c), operand(d)];
+        let operand = |vector| cast(slice::from_ref(in_memory(vector)));
+        for part in 0..R::Part::COUNT {
+            let product = |a, b| Product {
+                a: operand(a),
+                b: [operand(b), operand(b)],
+                part,
+            };
+            let limbs = Self::wide_part::<R::Part, SQUARE, PAIR>([product(a, b), product(c, d)]);
+            let out = cast_mut(slice::from_mut(&mut out));
+            unrolled!(i in [0 1 2 3 4 5 6 7] { limbs[i].store_part(&mut out[i], part); });
+        }
+        Self::load(&out)
+    }
 
-        let mut limbs = [R::double(-0.0); 2 * LIMBS_MAX];
-        unrolled!(first in [13 11 9 7] {
-            let mut sums = [Column::new(); 2];
-            unrolled!(i in [0 1 2 3 4 5 6 7] {
-                unrolled!(side in [0 1] { add_terms::<R, SQUARE, PAIR>(&mut sums[side], (first + side, i), operands); });
-            });
-            unrolled!(side in [1 0] { sums[side].close(&mut limbs[first + side..]); });
-        });
-        // Limb 8 is carried too, so that a double holds the quotient.
-        unrolled!(i in [14 13 12 11 10 9 8] {
-            let (whole, rest) = limbs[i].rounded();
-            (limbs[i], limbs[i + 1]) = (rest, whole.fma(R::double(1.0 / B), limbs[i + 1]));
-        });
-        unrolled!(first in [6 4 2 0] {
-            let mut sums = [Column::new(); 2];
-            unrolled!(i in [0 1 2 3 4 5 6] {
-                unrolled!(side in [0 1] {
-                    if first + side < 7 {
-                        add_terms::<R, SQUARE, PAIR>(&mut sums[side], (first + side, i), operands);
-                    }
+    /// The reduced product, or the sum of both with `PAIR`, in the first eight limbs.
+    #[inline(always)]
+    fn wide_part<P: Part, const SQUARE: bool, const PAIR: bool>(
+        products: [Product<'_>; 2],
+    ) -> [P; 2 * LIMBS_MAX] {
+        let folds: Twice<'_, Folds> = [in_memory(&Self::WIDE_FOLDS), in_memory(&Self::WIDE_FOLDS)];
+        let mut limbs = [P::double(-0.0); 2 * LIMBS_MAX];
+        unrolled!(first in [11 7 4 0] {
+            let (mut sums, is_high) = ([Column::new(); 4], first >= 7);
+            let last = if is_high { 14 } else { 6 };
+            products[0].add_to::<P, SQUARE>(&mut sums, first, last);
+            if PAIR {
+                products[1].add_to::<P, SQUARE>(&mut sums, first, last);
+            }
+            if !is_high {
+                unrolled!(i in [6 5 4 3 2 1 0] {
+                    unrolled!(side in [0 1 2 3] {
+                        let j = first + side;
+                        let weight = [P::load_part(&folds[0].0[i][j], 0), P::load_part(&folds[1].0[i][j], 0)];
+                        sums[side].add(limbs[9 + i], weight);
+                    });
                 });
-            });
-            unrolled!(i in [6 5 4 3 2 1 0] {
-                unrolled!(side in [0 1] { sums[side].add(limbs[9 + i], R::double(Self::WIDE_FOLDS[i][first + side])); });
-            });
-            unrolled!(side in [1 0] { sums[side].close(&mut limbs[first + side..]); });
+            }
+            unrolled!(side in [3 2 1 0] { sums[side].close(&mut limbs[first + side..]); });
+            if first == 7 {
+                // Limb 8 is carried too, so that a double holds the quotient.
+                unrolled!(i in [14 13 12 11 10 9 8] { Self::carry(&mut limbs[i..]); });
+            }
         });
 
         let inverse = const { 1.0 / (Self::PRIME[7] + Self::PRIME[6] / B) };
-        let small = limbs[7].fmul(R::double(inverse));
-        let (quotient, _) = limbs[8].fma(R::double(inverse * B), small).rounded();
+        let small = limbs[7].fmul(P::double(inverse));
+        let (quotient, _) = limbs[8].fma(P::double(inverse * B), small).rounded();
         unrolled!(i in [7 6 5 4 3 2 1 0] {
             let mut sum = Column::new();
-            sum.add(quotient, R::double(-Self::PRIME[i] / B));
+            sum.add(quotient, [P::double(-Self::PRIME[i] / B); 2]);
             sum.close(&mut limbs[i..]);
         });
         // What is left of limb 8 cancels most of limb 7.
-        limbs[7] = limbs[8].fma(R::double(B), limbs[7]);
-        let low = limbs;
-        Self::factor(&limbs!(i => low[i]))
+        limbs[7] = limbs[8].fma(P::double(B), limbs[7]);
+        unrolled!(i in [6 5 4 3 2 1 0] { Self::carry(&mut limbs[i..]); });
+        limbs
     }
 }
