@@ -30,6 +30,7 @@ use std::time::Duration;
 
 use aureole_ir::{Annotations, CheckedCircuit, FieldElement, Witness};
 
+pub use self::asserted::Replayed;
 pub use self::counterexample::Forgery;
 pub use self::document::Document;
 use self::holders::{Holders, Names};
@@ -42,7 +43,7 @@ use crate::solver::{Model, Solver};
 use crate::{Report, Search};
 
 /// The most advice cells of a circuit that is searched. The solver needs about 300 bytes for each.
-const CELLS_MAX: u64 = 1 << 21;
+const CELLS_MAX: u64 = 1 << 22;
 
 /// A plugin with fixed parameters, as the search calls it.
 pub trait Witnesses {
@@ -123,8 +124,11 @@ pub struct Forge<'a> {
     pub examples: &'a [Example],
     /// For JSON pointers into the input, the names of the cells or public inputs that hold that part.
     pub input_cells: &'a [(String, Vec<String>)],
-    /// The column and the row of advice cells whose values the plugin checks, so that a prover must have no choice there.
-    pub asserted: &'a [(u32, u32)],
+    /// If only the plugin checks some values that it computes: the column and the row of the advice cells that are
+    /// known to hold those.
+    pub asserted: Option<&'a [(u32, u32)]>,
+    /// Runs those checks on a forged witness of an input in JSON. Where it cannot, each choice in such a cell is a finding.
+    pub replay: &'a dyn Fn(&str, &Witness) -> Replayed,
     /// Whether findings have their cells' values, which are private.
     pub reveal: bool,
     /// The time for each example. Without it only the solver's limit of steps ends the search.
@@ -189,7 +193,8 @@ impl<'a> Forge<'a> {
             params,
             examples,
             input_cells: &[],
-            asserted: &[],
+            asserted: None,
+            replay: &|_, _| Replayed::Unknown,
             reveal: false,
             time: None,
             persists: false,

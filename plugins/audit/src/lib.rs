@@ -39,7 +39,7 @@ mod solver;
 pub use accepted::{Accepted, AcceptedError};
 pub use cells::Field;
 pub use effort::Effort;
-pub use forge::{Document, Example, Forge, Forgery, Judgement, Verdict, Witnesses};
+pub use forge::{Document, Example, Forge, Forgery, Judgement, Replayed, Verdict, Witnesses};
 #[cfg(feature = "sdk")]
 pub use freedom::{Freedom, FreedomError, Unknown, freedom, freedom_over};
 #[cfg(feature = "findings")]

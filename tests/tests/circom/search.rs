@@ -273,16 +273,80 @@ fn an_open_index_is_tried_with_each_of_its_values() -> anyhow::Result<()> {
     Ok(())
 }
 
+const DIVIDE: &str = "
+    template Divide() { signal input a, b; signal q <-- a \\ b; signal r <-- a % b; a === q * b + r;
+        _ <== Num2Bits(16)(q); _ <== Num2Bits(16)(r); _ <== Num2Bits(16)(b); assert(r < b); MEND }
+    template Main() { signal input a, b; Divide()(a, b); }";
+
 #[test]
 fn an_assert_on_a_hint_is_forged_in_a_circuit_without_outputs() -> anyhow::Result<()> {
     let said = findings(
-        "template Divide() { signal input a, b; signal q <-- a \\ b; signal r <-- a % b; a === q * b + r;
-             _ <== Num2Bits(16)(q); _ <== Num2Bits(16)(r); _ <== Num2Bits(16)(b); assert(r < b); MEND }
-         template Main() { signal input a, b; Divide()(a, b); }",
+        DIVIDE,
         "signal less <== LessThan(16)([r, b]); less === 1;",
         &json!({"a": 31_415, "b": 271}),
     )?;
-    assert_says(&said, &["which an `assert` never sees", "Divide"]);
+    assert_says(
+        &said,
+        &["with which the `assert` at main.circom:11 fails", "Divide"],
+    );
+    Ok(())
+}
+
+#[test]
+fn without_circoms_output_each_choice_in_an_asserted_signal_is_reported() -> anyhow::Result<()> {
+    let user = User::alone()?;
+    let templates = format!("{INCLUDES} {}", DIVIDE.replace("MEND", ""));
+    let r1cs = user.compile("main", &templates, &[])?;
+    user.write("input.json", r#"{"a": 31415, "b": 271}"#)?;
+    user.run("plugin build main.r1cs")?.text()?;
+    std::fs::remove_file(r1cs)?;
+    let said = user.refusal("plugin fuzz main.wasm --input input.json")?;
+    assert_says(
+        &said,
+        &["which an `assert` never sees", "keep the output of"],
+    );
+    Ok(())
+}
+
+/// Lets the prover choose between four ways to split 4711, whose first parts are 39, 103, 167 and 231. No signal of
+/// `Split` has a wire of its own.
+fn split(user: &User, limit: u32, prime: &str) -> anyhow::Result<()> {
+    let templates = format!(
+        "{INCLUDES} function split(x) {{ return [x % 64, x \\ 64]; }}
+        template Split(limit) {{
+            signal input x;
+            signal output parts[2] <-- split(x);
+            assert(parts[0] < limit);
+        }}
+        template Main() {{
+            signal input x;
+            signal parts[2] <== Split({limit})(x);
+            _ <== Num2Bits(8)(parts[0]);
+            _ <== Num2Bits(8)(parts[1]);
+            x === parts[0] + 64 * parts[1];
+        }}"
+    );
+    user.compile("main", &templates, &["--prime", prime])?;
+    user.write("input.json", r#"{"x": 4711}"#)?;
+    user.run("plugin build main.r1cs")?.text().map(drop)
+}
+
+#[test]
+fn another_witness_is_blamed_on_an_assert_only_if_it_fails_that() -> anyhow::Result<()> {
+    for prime in ["bn128", "bls12381"] {
+        for (limit, can_fail) in [(232, false), (231, true)] {
+            let user = User::alone()?;
+            split(&user, limit, prime)?;
+            let output = user.run("plugin fuzz main.wasm --input input.json")?;
+            let said = output.stdout + &output.stderr;
+            assert_eq!(
+                said.contains("the `assert` at main.circom:5 fails"),
+                can_fail,
+                "{said}"
+            );
+            assert!(!said.contains("undecided"), "{said}");
+        }
+    }
     Ok(())
 }
 

@@ -95,10 +95,10 @@ fn each_template_of_circomlib_is_searched_or_has_a_reason() -> anyhow::Result<()
     Ok(())
 }
 
-/// `hashes` and `shapes` lack constraints on purpose. `email` is too large for the solver, which it says.
+/// `hashes` and `shapes` lack constraints on purpose.
 #[test]
 fn no_sound_circuit_of_the_corpus_gets_a_finding() -> anyhow::Result<()> {
-    for name in ["wide", "semaphore", "eddsa", "sha256", "rsa"] {
+    for name in ["wide", "semaphore", "eddsa", "sha256", "rsa", "email"] {
         let user = User::alone()?;
         user.build(name, Compiler::USUAL)?;
         let input = serde_json::from_slice(&fs::read(circom::input(name))?)?;

@@ -95,7 +95,7 @@ pub(crate) fn wire(wire: Wire) -> Element {
     read(shared_address())
 }
 
-fn fill_memory(memory: &Memory) {
+pub(crate) fn fill_memory(memory: &Memory) {
     for (address, bytes) in &memory.segments {
         write(*address, bytes);
     }

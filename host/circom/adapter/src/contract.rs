@@ -8,7 +8,7 @@ use aureole_sdk::guest::v0_2::bindings::exports::aureole::circuit0_2_0::plugin;
 use aureole_sdk::guest::v0_2::bindings::exports::aureole::circuit0_3_0::pieces;
 use aureole_sdk::guest::v0_5::bindings::exports::aureole::circuit0_5_0::names;
 
-use crate::{circom, convert};
+use crate::{circom, convert, replay};
 
 struct Plugin;
 
@@ -137,7 +137,11 @@ fn recorded_witness(input: &str) -> Result<pieces::RecordedWitness, types::Error
     let inputs = tables.inputs.unpack();
     let values = read_input(tables.layout.prime, &inputs, input)
         .map_err(|error| refused(error.path, error.message))?;
-    circom::run(&tables, &inputs, &values).map_err(|message| refused(String::new(), message))?;
+    let ran = match tables.replayed_signals {
+        Some(signals) => replay::run(&tables, signals, &inputs, &values),
+        None => circom::run(&tables, &inputs, &values),
+    };
+    ran.map_err(|message| refused(String::new(), message))?;
 
     let columns = tables.layout.witness(circom::wire).columns;
     let public_signals = tables.public_signals.iter().map(|signal| signal.size).sum();

@@ -12,3 +12,4 @@ mod arithmetic;
 mod circom;
 mod contract;
 mod convert;
+mod replay;

@@ -72,7 +72,8 @@ fn check_over<F: Scalar>(
     certificate: &Certificate,
 ) -> Result<(), CheckError> {
     let point = Point::<F>::draw(circuit, r1cs.public_signals())?;
-    let wires = wires(&point, r1cs, certificate)?;
+    let cell = |column, row| point.variables[column as usize * point.rows + row as usize];
+    let wires = read_wires(&cell, r1cs, certificate)?;
     let facts = facts(&point, circuit.shape().rows_usable, &wires, certificate)?;
 
     for signal in 0..r1cs.public_signals() {
@@ -97,9 +98,34 @@ fn check_over<F: Scalar>(
     Ok(())
 }
 
+/// The witness of the R1CS that a witness of the circuit gives. `cell` takes an advice column and a row.
+///
+/// # Errors
+/// If the certificate breaks its own rules.
+pub fn wires(
+    r1cs: &R1cs,
+    certificate: &Certificate,
+    cell: &dyn Fn(u32, u32) -> FieldElement,
+) -> Result<Vec<FieldElement>, CheckError> {
+    match r1cs.field {
+        Field::Bls12381Scalar => wires_over::<bls12_381::Scalar>(r1cs, certificate, cell),
+        _ => wires_over::<aureole_bn254::Fr>(r1cs, certificate, cell),
+    }
+}
+
+fn wires_over<F: Scalar>(
+    r1cs: &R1cs,
+    certificate: &Certificate,
+    cell: &dyn Fn(u32, u32) -> FieldElement,
+) -> Result<Vec<FieldElement>, CheckError> {
+    let wires = read_wires(&|column, row| F::of(&cell(column, row)), r1cs, certificate)?;
+    let own = wires.iter().take(r1cs.wires() as usize);
+    Ok(own.map(|wire| wire.at_point.element()).collect())
+}
+
 /// Reads the wires from the cells. Any way to do so is sound, as long as wire 0 is one.
-fn wires<F: Scalar>(
-    point: &Point<'_, F>,
+fn read_wires<F: Scalar>(
+    value: &dyn Fn(u32, u32) -> F,
     r1cs: &R1cs,
     certificate: &Certificate,
 ) -> Result<Vec<Value<F>>, CheckError> {
@@ -113,7 +139,7 @@ fn wires<F: Scalar>(
     };
     for (wire, cell) in &certificate.cells {
         wires[changeable(*wire)?] = Value {
-            at_point: point.variables[cell.column as usize * point.rows + cell.row as usize],
+            at_point: value(cell.column, cell.row),
             degree: 1,
         };
     }

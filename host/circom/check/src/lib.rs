@@ -10,6 +10,6 @@ mod r1cs;
 mod scalar;
 
 pub use certificate::{Cell, Certificate, Source, Step, Term};
-pub use check::{CheckError, check};
+pub use check::{CheckError, check, wires};
 pub use r1cs::{Combination, R1cs, R1csError};
 pub use scalar::Scalar;

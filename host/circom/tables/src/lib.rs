@@ -53,6 +53,8 @@ pub struct Tables {
     pub memory: Packed<Memory>,
     /// The templates and functions that use `\` or `%`, by the number that the linker gives them.
     pub dividers: Vec<String>,
+    /// In a plugin for replays, the number of circom's signals. Its last input then has the values of all wires.
+    pub replayed_signals: Option<u32>,
 }
 
 /// A public signal, with all elements of its array or bus.

@@ -25,7 +25,7 @@ use std::collections::BTreeMap;
 use std::io::BufRead;
 
 use aureole_circom_check::{Certificate, R1cs, Scalar};
-use aureole_circom_tables::{Layout, Packed, Tables};
+use aureole_circom_tables::{Input, Layout, Packed, Tables};
 use aureole_ir::Field;
 
 pub use link::ModuleError;
@@ -40,6 +40,9 @@ use self::system::System;
 /// A user's key depends on every choice of the passes, the rows and the gate. So a better translation must get a new
 /// number, which a user has to ask for, and this one must stay as it is. Tests pin its digests.
 pub const TRANSLATION: u32 = 1;
+
+/// The further input of a plugin for replays. No signal can have this name.
+pub const WIRES_INPUT: &str = "all wires";
 
 /// What a plugin is made of.
 #[expect(missing_debug_implementations, reason = "a reader has none")]
@@ -60,6 +63,8 @@ pub struct Sources<'a> {
     pub compared: &'a [String],
     /// Whether proof files get receipts, which name their tasks.
     pub has_receipts: bool,
+    /// Whether the plugin also takes [`WIRES_INPUT`], and runs circom's checks on those values in place of its own.
+    pub is_for_replays: bool,
 }
 
 /// A plugin's core module, and the argument that its circuit implies the R1CS.
@@ -103,24 +108,31 @@ pub fn translate(sources: Sources<'_>, progress: &dyn Fn(&str)) -> Result<Transl
     };
 
     progress("linking");
+    let input_schema = schema::of_inputs(&signals.inputs, r1cs, sources.has_receipts);
+    if sources.is_for_replays {
+        signals.inputs.push(Input {
+            name: WIRES_INPUT.to_owned(),
+            first: r1cs.public_inputs + r1cs.private_inputs,
+            size: r1cs.wires(),
+            dimensions: vec![r1cs.wires()],
+            is_bus: false,
+        });
+    }
     let tables = Tables {
         name: sources.name.to_owned(),
         version: sources.version.to_owned(),
-        // A node knows a circuit from circom by the first words.
-        summary: format!(
-            "A circuit from circom with {} constraints, in translation {TRANSLATION}.",
-            r1cs.constraint_count
-        ),
+        summary: summary(r1cs),
         params_schema: schema::of_params(&compare),
-        input_schema: schema::of_inputs(&signals.inputs, r1cs, sources.has_receipts),
+        input_schema,
         public_signals: signals.public,
         inputs: Packed::new(&signals.inputs),
         layout,
         names: Packed::new(&signals.names),
         memory: Packed::new(&circom.memory),
         dividers: circom.divider_names(),
+        replayed_signals: sources.is_for_replays.then_some(signals.count),
     };
-    let module = link::link(&circom, &tables.to_bytes()).map_err(Error::Module)?;
+    let module = link::link(&circom, &tables).map_err(Error::Module)?;
     let mut instances = BTreeMap::new();
     for template in signals.names.templates.values() {
         *instances.entry(template).or_default() += 1;
@@ -131,6 +143,13 @@ pub fn translate(sources: Sources<'_>, progress: &dyn Fn(&str)) -> Result<Transl
         certificate,
         commonest_template: commonest.map(|(name, count)| (name.clone(), count)),
     })
+}
+
+/// The summary of a circuit's plugin. A node knows a circuit from circom by the first words.
+#[must_use]
+pub fn summary(r1cs: &R1cs) -> String {
+    let count = r1cs.constraint_count;
+    format!("A circuit from circom with {count} constraints, in translation {TRANSLATION}.")
 }
 
 fn lower<F: Scalar>(r1cs: &R1cs, progress: &dyn Fn(&str)) -> (Layout, Certificate) {

@@ -15,6 +15,7 @@ mod witness_module;
 
 use std::borrow::Cow;
 
+use aureole_circom_tables::Tables;
 use wasm_encoder::reencode::{Reencode as _, RoundtripReencoder};
 use wasm_encoder::{
     CodeSection, ConstExpr, DataSection, ElementSection, Elements, EntityType, ExportKind,
@@ -73,9 +74,16 @@ struct Plan<'a> {
     circom: &'a WitnessModule<'a>,
     tables_start: u32,
     window: Window,
+    /// How the names of the adapter's functions begin that replace those of circom.
+    replacements: &'static [&'static str],
 }
 
-pub(crate) fn link(circom: &WitnessModule<'_>, tables: &[u8]) -> Result<Vec<u8>, ModuleError> {
+pub(crate) fn link(circom: &WitnessModule<'_>, tables: &Tables) -> Result<Vec<u8>, ModuleError> {
+    let replacements: &[&str] = match tables.replayed_signals {
+        Some(_) => &["replace", "replay"],
+        None => &["replace"],
+    };
+    let tables = &tables.to_bytes();
     let adapter = Module::read(ADAPTER, wasmparser::WasmFeatures::all())?;
     let tables_start = adapter.pages * PAGE;
     let window_start = (tables_start + tables.len() as u64).next_multiple_of(PAGE);
@@ -91,6 +99,7 @@ pub(crate) fn link(circom: &WitnessModule<'_>, tables: &[u8]) -> Result<Vec<u8>,
             start: window_start as u32,
             pages: window_pages as u32,
         },
+        replacements,
     };
     plan.write(tables)
 }
@@ -156,11 +165,11 @@ impl Plan<'_> {
             })?);
         }
         for (own, body) in (self.first_of_circom()..).zip(&module.bodies) {
-            let name = format!("replace.{}", module.name(body.function));
-            functions.push(
+            let replacement = self.replacements.iter().find_map(|kind| {
+                let name = format!("{kind}.{}", module.name(body.function));
                 self.adapter_export(&name, module.signature(body))
-                    .unwrap_or(own),
-            );
+            });
+            functions.push(replacement.unwrap_or(own));
         }
         let takes_number = wasmparser::FuncType::new([wasmparser::ValType::I32], []);
         Ok(Relocation {

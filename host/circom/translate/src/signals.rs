@@ -51,6 +51,8 @@ pub(crate) struct Signals {
     pub(crate) names: Names,
     pub(crate) inputs: Vec<Input>,
     pub(crate) public: Vec<PublicSignal>,
+    /// With the constant one, and with those that have no wire.
+    pub(crate) count: u32,
 }
 
 struct Line<'a> {
@@ -119,6 +121,7 @@ impl Signals {
             names,
             inputs: inputs.list,
             public: public_signals(public, public_names)?,
+            count: number as u32 + 1,
         })
     }
 

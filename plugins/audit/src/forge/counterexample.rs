@@ -42,6 +42,8 @@ pub(super) enum Kind {
     },
     UncheckedValue {
         changed: usize,
+        /// Of the check that fails, if the checks could be evaluated.
+        place: Option<String>,
     },
     RefusedInput {
         /// The pointer of the first changed number, with `#` for each index.
@@ -116,7 +118,7 @@ impl<F: Field> Context<'_, F> {
                 .take(CELLS_SHOWN),
         );
         // A circuit from circom has its results in the first rows, and those do not show where the mistake is.
-        if let Kind::SecondResult { changed } | Kind::UncheckedValue { changed } = found.kind
+        if let Kind::SecondResult { changed } | Kind::UncheckedValue { changed, .. } = found.kind
             && changed < classes.len()
             && survey.input.is_circom
         {
@@ -164,12 +166,19 @@ impl<F: Field> Context<'_, F> {
                 cure: "add the gate, range check or copy that leaves the first of these cells only one value",
                 ..Finding::default()
             },
-            Kind::UncheckedValue { .. } => Finding {
+            Kind::UncheckedValue { place, .. } => Finding {
                 rule: "unchecked_value",
                 region: search.gadget(differing.first().and_then(|it| classes[*it].region)),
-                title: format!("{first} can take another value, which an `assert` never sees"),
+                title: match place {
+                    Some(place) => format!("{first} can take another value, with which the `assert` at {place} fails"),
+                    None => format!("{first} can take another value, which an `assert` never sees"),
+                },
                 why: "only the witness code evaluates an `assert`, and a prover can use other values than that code".to_owned(),
-                cure: "enforce the `assert` with a constraint; if one does so already, accept the finding",
+                cure: match place {
+                    Some(_) => "enforce the `assert` with a constraint",
+                    None => "enforce the `assert` with a constraint; to learn whether this value fails it, keep the output of \
+                             `circom --r1cs --wasm --sym` in this folder",
+                },
                 ..Finding::default()
             },
             Kind::RefusedInput { field, is_large } => Finding {

@@ -15,7 +15,7 @@ use aureole_ir::{ASSIGNED_TWICE, ColumnKind, FieldElement, Witness, parse_elemen
 
 use super::parts::{Digits, Part};
 use super::survey::Survey;
-use super::{Context, Example, Undecided, Witnesses};
+use super::{Context, Document, Example, Undecided, Witnesses};
 use crate::cells::{CONSTANT, Field};
 use crate::effort::Effort;
 use crate::report::without_numbers;
@@ -24,7 +24,8 @@ use crate::solver::Wide;
 /// The cells whose names are asked for in one call. A sandbox's request has room for three times as many.
 const NAMES_AT_ONCE: usize = 20_000;
 
-/// The most cells whose names are asked for, unless `audit.toml` has names. Each call lays the circuit out again.
+/// The most cells whose names are asked for, unless `audit.toml` or circom names the input's. Each call lays the
+/// circuit out again.
 const NAMES_MAX: usize = 10 * NAMES_AT_ONCE;
 
 /// A public number with at most so many bits may be a bound or a target. No hash is this small.
@@ -127,7 +128,7 @@ impl<F: Field> Context<'_, F> {
         // The survey must leave time for the answer.
         let (input, effort) = (&example.input, &whole.half());
         let mut survey = Survey::new(self, input, witness)?;
-        let (mut holders, named) = self.named(&survey, self.names(plugin, whole)?);
+        let (mut holders, named) = self.named(&survey, self.names(input, plugin, whole)?);
         // A list that is filled up, or a field with a default, has cells for numbers that the example lacks.
         for (pointer, extended) in input.extensions.iter().filter(|it| !named.contains(&it.0)) {
             whole.check(0)?;
@@ -217,7 +218,12 @@ impl<F: Field> Context<'_, F> {
     }
 
     /// The classes by the names of their earliest cells, and of their public inputs.
-    fn names(&self, plugin: &mut dyn Witnesses, effort: &Effort) -> Result<&Names, Undecided> {
+    fn names(
+        &self,
+        input: &Document,
+        plugin: &mut dyn Witnesses,
+        effort: &Effort,
+    ) -> Result<&Names, Undecided> {
         if let Some(names) = self.names.get() {
             return Ok(names);
         }
@@ -228,7 +234,8 @@ impl<F: Field> Context<'_, F> {
             Vec::from_iter(assigned.map(|(class, it)| (class, (it.cell.0.index, it.cell.1))));
         let mut names = Names::new();
         // The names of only some cells would leave the others of that name free.
-        let are_wanted = assigned.len() <= NAMES_MAX || !self.forge.input_cells.is_empty();
+        let are_wanted =
+            assigned.len() <= NAMES_MAX || input.is_circom || !self.forge.input_cells.is_empty();
         for chunk in assigned.chunks(NAMES_AT_ONCE).filter(|_| are_wanted) {
             effort.check(0)?;
             let cells = Vec::from_iter(chunk.iter().map(|it| it.1));

@@ -15,7 +15,7 @@ use crate::solver::{Completion, OtherSolution, Solver, Wide};
 use crate::{Finding, Report};
 
 /// The conflicts after which a refused input is given up. An example has hundreds of those.
-const CONFLICTS_FOR_A_REFUSED_INPUT: usize = 256;
+pub(super) const CONFLICTS_FOR_A_REFUSED_INPUT: usize = 256;
 
 /// The same for an impossible example, which is the author's own question: all values of two bytes.
 const CONFLICTS_FOR_AN_EXAMPLE: usize = 1 << 16;

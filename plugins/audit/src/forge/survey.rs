@@ -13,6 +13,10 @@ use crate::solver::Wide;
 /// The most changed inputs for one example: all changes of about 25 numbers.
 const TRIALS_MAX: usize = 512;
 
+/// In circom, names show the input's cells. So a large circuit, whose witnesses take seconds, gets only as many
+/// changed inputs as have this many values together.
+const CIRCOM_TRIAL_VALUES_MAX: usize = 1 << 26;
+
 /// The most values in all their witnesses, which are kept: 128 MiB.
 pub(super) const VALUES_MAX: usize = 1 << 22;
 
@@ -224,8 +228,10 @@ impl<F: Field> Survey<F> {
         if key.is_empty() || self.tried.contains(&key) {
             return Ok(true);
         }
+        let values = self.own.values.len();
         if self.trials.len() >= TRIALS_MAX
-            || self.samples().count() >= VALUES_MAX / self.own.values.len()
+            || (self.input.is_circom && self.trials.len() >= CIRCOM_TRIAL_VALUES_MAX / values)
+            || self.samples().count() >= VALUES_MAX / values
         {
             return Ok(false);
         }

@@ -57,6 +57,7 @@ fn module(imports: &str, code: &str) -> Vec<u8> {
 /// The reason for a refusal.
 fn refusal(mut sym: &[u8], witness_module: &[u8]) -> Option<String> {
     let sources = Sources {
+        is_for_replays: false,
         r1cs: &small().r1cs(),
         sym: &mut sym,
         witness_module,

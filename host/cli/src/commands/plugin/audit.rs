@@ -3,6 +3,8 @@
 mod asserted;
 mod file;
 pub(super) mod forged;
+#[cfg(feature = "evm")]
+mod replay;
 mod signals;
 mod sources;
 mod witnesses;
@@ -19,6 +21,7 @@ use aureole_prover::Effort;
 use aureole_runtime::Description;
 use serde_json::Value;
 
+use self::asserted::Asserts;
 pub(super) use self::file::AuditFile;
 use self::sources::Sources;
 use self::witnesses::Sandboxed;
@@ -119,15 +122,15 @@ impl Auditor<'_> {
             slowest = slowest.max(start.elapsed());
         }
         let sources = is_from_circom(self.description).then(|| Sources::below(self.folder));
-        let asserted = match &sources {
-            Some(sources) => asserted::cells(self, recording, &regions, sources).await?,
-            None => Vec::new(),
+        let asserts = match &sources {
+            Some(sources) => asserted::find(self, recording, &regions, sources).await?,
+            None => None,
         };
         self.forge(
             recording,
             &regions,
             examples,
-            &asserted,
+            asserts.as_ref(),
             slowest,
             &mut report,
         )?;
@@ -199,7 +202,7 @@ impl Auditor<'_> {
         recording: &Recording,
         regions: &Annotations,
         examples: &[Example],
-        asserted: &[(u32, u32)],
+        asserts: Option<&Asserts<'_>>,
         used: Duration,
         report: &mut Report,
     ) -> anyhow::Result<()> {
@@ -214,9 +217,16 @@ impl Auditor<'_> {
         }));
         let (params, input_cells) = (recording.params.to_string(), self.accepted.input_cells());
         let mut forge = Forge::new(&recording.circuit, regions, &params, &examples);
+        #[cfg(feature = "evm")]
+        let judge = asserts.map(|asserts| replay::judge(self, recording, asserts.sources));
+        #[cfg(feature = "evm")]
+        if let Some(judge) = &judge {
+            forge.replay = judge;
+        }
         (forge.input_cells, forge.reveal) = (&input_cells, self.reveal);
         forge.time = self.time.map(|it| it.saturating_sub(used));
-        (forge.persists, forge.asserted) = (self.persists, asserted);
+        forge.persists = self.persists;
+        forge.asserted = asserts.map(|asserts| &*asserts.cells);
         let mut plugin = Sandboxed {
             host: self.host,
             schemas: self.schemas,

@@ -1,7 +1,7 @@
 //! `aureole plugin build`: builds a plugin's component. The bytes do not depend on the folder.
 
 #[cfg(feature = "evm")]
-mod circom;
+pub(super) mod circom;
 #[cfg(feature = "evm")]
 mod circomkit;
 

@@ -1,4 +1,4 @@
-//! Finds an author's circom sources.
+//! Finds an author's circom sources, and what circom has made of them.
 
 use std::path::{Path, PathBuf};
 
@@ -7,8 +7,8 @@ use walkdir::WalkDir;
 /// A command may run in a home folder, and must not read all of it. circomlib's usual neighbours have some thousands.
 const ENTRIES_MAX: usize = 100_000;
 
-/// The `.circom` files in a folder and below it, but for hidden folders and those of cargo.
-pub(super) fn below(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+/// The files with an ending in a folder and below it, but for hidden folders and those of cargo.
+pub(super) fn below(folder: &Path, ending: &'static str) -> impl Iterator<Item = PathBuf> + use<> {
     let is_wanted = |entry: &walkdir::DirEntry| {
         let name = entry.file_name().to_string_lossy();
         entry.depth() == 0 || !(name.starts_with('.') || name == "target")
@@ -22,5 +22,5 @@ pub(super) fn below(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
         .filter(|entry| entry.file_type().is_file());
     files
         .map(walkdir::DirEntry::into_path)
-        .filter(|path| path.extension().is_some_and(|it| it == "circom"))
+        .filter(move |path| path.extension().is_some_and(|it| it == ending))
 }

@@ -1,6 +1,6 @@
 //! Finds the cells that an author's `assert` depends on, beside the input.
 //!
-//! Only the witness code evaluates an `assert`. So it holds for all provers only if they have no choice in these cells.
+//! Only the witness code evaluates an `assert`. So a prover who has a choice in these cells may break it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,13 +12,24 @@ use crate::host::{Recording, failure};
 /// As many as a plugin names in one call.
 const NAMES_AT_ONCE: usize = 20_000;
 
-/// The column and the row of each.
-pub(super) async fn cells(
+/// The `assert`s that read computed signals.
+pub(super) struct Asserts<'a> {
+    #[cfg_attr(
+        not(feature = "evm"),
+        expect(dead_code, reason = "only a replay reads them")
+    )]
+    pub(super) sources: &'a Sources,
+    /// The column and the row of each cell that is known to hold such a signal.
+    pub(super) cells: Vec<(u32, u32)>,
+}
+
+/// `None` if the sources have no such `assert`.
+pub(super) async fn find<'a>(
     auditor: &Auditor<'_>,
     recording: &Recording,
     regions: &Annotations,
-    sources: &Sources,
-) -> anyhow::Result<Vec<(u32, u32)>> {
+    sources: &'a Sources,
+) -> anyhow::Result<Option<Asserts<'a>>> {
     // The name of a region is such as `main.tree.hash[3] (Poseidon)`.
     let components = regions.regions.iter().filter_map(|region| {
         let (path, template) = region.name.strip_suffix(')')?.split_once(" (")?;
@@ -29,7 +40,8 @@ pub(super) async fn cells(
     let components = components.filter_map(|(prefix, it)| Some((prefix, asserted.get(it)?)));
     let components = BTreeMap::from_iter(components);
     if components.is_empty() {
-        return Ok(Vec::new());
+        let cells = Vec::new();
+        return Ok((!asserted.is_empty()).then_some(Asserts { sources, cells }));
     }
 
     let shape = recording.circuit.shape();
@@ -60,5 +72,6 @@ pub(super) async fn cells(
             }
         }
     }
-    Ok(Vec::from_iter(cells))
+    let cells = Vec::from_iter(cells);
+    Ok(Some(Asserts { sources, cells }))
 }

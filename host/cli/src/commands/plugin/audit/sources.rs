@@ -90,7 +90,7 @@ impl Template {
 impl Sources {
     pub(super) fn below(folder: &Path) -> Self {
         let mut sources = Self::default();
-        for file in circom_files::below(folder) {
+        for file in circom_files::below(folder, "circom") {
             if let Ok(Ok(text)) = std::fs::read(&file).as_deref().map(aureole_text::decode) {
                 sources.add(file.strip_prefix(".").unwrap_or(&file), &code_of(&text));
             }
@@ -134,6 +134,17 @@ impl Sources {
             all.extend((!signals.is_empty()).then_some((name.as_str(), signals)));
         }
         all
+    }
+
+    /// The file of the template of this name that has an `assert` in this line.
+    #[cfg(feature = "evm")]
+    pub(super) fn file_with_assert(&self, template: &str, line: usize) -> Option<&Path> {
+        self.0.get(template)?.iter().find_map(|it| {
+            let text = it.body.lines().nth(line.checked_sub(it.first_line)?)?;
+            words(text)
+                .any(|word| word == "assert")
+                .then_some(&*it.file)
+        })
     }
 
     /// The line that assigns a signal, or else declares it. Two different templates of one name give none.

@@ -10,8 +10,8 @@ use std::time::Duration;
 use anyhow::{Context as _, anyhow, bail, ensure};
 use aureole_build::Component;
 use aureole_circom::{Error, Sources, Translated};
-use aureole_circom_check::R1cs;
-use aureole_ir::{Field, Limits};
+use aureole_circom_check::{Certificate, R1cs};
+use aureole_ir::{CheckedCircuit, Field, Limits};
 use aureole_proof_file::{Presentation, public_name};
 use aureole_prover::K_MAX;
 use indicatif::ProgressBar;
@@ -19,7 +19,7 @@ use serde_json::json;
 
 use super::Circom;
 use crate::context::Context;
-use crate::host::Host;
+use crate::host::{Host, failure};
 use crate::workbench::Purpose;
 use crate::{print, progress};
 
@@ -37,6 +37,13 @@ struct Files {
     r1cs: PathBuf,
     sym: PathBuf,
     witness_module: PathBuf,
+}
+
+/// A plugin that runs circom's checks on the wires that it is given.
+pub(in crate::commands::plugin) struct ReplayPlugin {
+    pub(in crate::commands::plugin) host: Host,
+    pub(in crate::commands::plugin) r1cs: R1cs,
+    pub(in crate::commands::plugin) certificate: Certificate,
 }
 
 /// Builds a `.r1cs` or `.circom` file, and returns the component with the file that has it.
@@ -80,6 +87,29 @@ pub(super) async fn build(
     Ok((component, out))
 }
 
+/// Builds a `.r1cs` file for replays, unless it is not the source of the plugin with this summary and circuit.
+pub(in crate::commands::plugin) async fn for_replays(
+    path: &Path,
+    summary: &str,
+    circuit: &CheckedCircuit,
+) -> anyhow::Result<ReplayPlugin> {
+    let r1cs = read_r1cs(path)?;
+    ensure!(aureole_circom::summary(&r1cs) == summary, "another size");
+    let stem = path.file_stem().unwrap_or_default().to_string_lossy();
+    let (options, hidden) = (Circom::default(), ProgressBar::hidden());
+    let files = Files::beside(path, &stem, &options);
+    let translated = translate(&files, &options, &r1cs, ("replay", "0.1.0"), true, &hidden)?;
+    aureole_circom_check::check(&r1cs, circuit, &translated.certificate)?;
+    let component = Component::from_module("replay", translated.module)?;
+    let host = Host::open(component.bytes, K_MAX, Purpose::Trial).await?;
+    host.compile().await.map_err(failure)?;
+    Ok(ReplayPlugin {
+        host,
+        r1cs,
+        certificate: translated.certificate,
+    })
+}
+
 async fn checked_component(
     files: &Files,
     options: &Circom,
@@ -92,7 +122,7 @@ async fn checked_component(
         module,
         certificate,
         commonest_template,
-    } = translate(files, options, &r1cs, name, version, spinner)?;
+    } = translate(files, options, &r1cs, (name, version), false, spinner)?;
     let component = Component {
         version: version.to_owned(),
         ..Component::from_module(name, module)?
@@ -172,8 +202,8 @@ fn translate(
     files: &Files,
     options: &Circom,
     r1cs: &R1cs,
-    name: &str,
-    version: &str,
+    (name, version): (&str, &str),
+    is_for_replays: bool,
     spinner: &ProgressBar,
 ) -> anyhow::Result<Translated> {
     let missing = |path: &Path, option: &str| {
@@ -202,6 +232,7 @@ fn translate(
         public_names: &public_names(&options.public_names)?,
         compared: &options.compared,
         has_receipts: options.receipts,
+        is_for_replays,
         r1cs,
         sym: &mut BufReader::new(sym),
         witness_module: &witness_module,

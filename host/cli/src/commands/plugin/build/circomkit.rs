@@ -84,7 +84,7 @@ pub(super) fn circuit(
         .join(name)
         .join(format!("{name}.r1cs"));
     // circomkit rewrites a main component whenever it runs, also for a circuit that has not changed.
-    let written = circom_files::below(&sources).filter(|file| {
+    let written = circom_files::below(&sources, "circom").filter(|file| {
         !file.starts_with(sources.join("main")) && !file.starts_with(sources.join("test"))
     });
     let is_current = written
