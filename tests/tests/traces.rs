@@ -9,8 +9,8 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context as _, ensure};
-use aureole_api::public::v1::{ListTasksRequest, tasks_client::TasksClient};
 use aureole_client::Client;
+use aureole_grpc::v1::{ListTasksRequest, tasks_client::TasksClient};
 use aureole_tests::{
     KEY, Node, Options, binary, eventually, http, params_dir, plugin, preimage_input,
 };

@@ -1,14 +1,13 @@
-//! Wire types: generated protobuf types, the documents of the REST API, and the table of error
-//! codes.
+//! The public API: the documents of REST, the descriptors of gRPC, and the table of error codes.
 
 pub mod ceremony;
 pub mod codes;
-pub mod internal;
 pub mod json;
-pub mod leader;
 mod problem;
-pub mod public;
 pub mod rest;
-pub mod transfer;
+pub mod upload;
 
 pub use problem::{DETAIL_MAX, MEDIA_TYPE, PATH_MAX, Problem};
+
+/// The descriptors of the files in `proto/aureole/v1/`.
+pub const DESCRIPTORS: &[u8] = include_bytes!("generated/aureole.v1.bin");

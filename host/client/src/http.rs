@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use aureole_api::{MEDIA_TYPE, Problem, transfer::upload_time_max};
+use aureole_api::{MEDIA_TYPE, Problem, upload::upload_time_max};
 use bytes::{Bytes, BytesMut};
 use reqwest::{Method, Request, RequestBuilder, Response, StatusCode, Url, header};
 use serde::{

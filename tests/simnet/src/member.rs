@@ -7,14 +7,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::members_client::MembersClient;
-use aureole_api::internal::v1::members_server::MembersServer;
 use aureole_coordinator::{
     CircuitKey, Claim, Clock, Config, Coordinator, InputKeys, KeyError, MembersService,
     ProposeError, Verdict, Verifier, VerifyError,
 };
 use aureole_ledger::{Digest, Reading, TaskId};
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::members_client::MembersClient;
+use aureole_protocol::internal::v1::members_server::MembersServer;
 use aureole_store::Depot;
 use parking_lot::{Mutex, MutexGuard};
 use tonic::body::Body;

@@ -4,7 +4,7 @@
 use std::fs;
 
 use anyhow::Context as _;
-use aureole_api::internal::v1::{self, complete_request, workers_client::WorkersClient};
+use aureole_protocol::internal::v1::{self, complete_request, workers_client::WorkersClient};
 use aureole_store::{Digest, TaskId};
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
 

@@ -8,10 +8,10 @@ use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
-use aureole_api::internal::v1::MembersRequest;
-use aureole_api::internal::v1::members_client::MembersClient;
 use aureole_client::Client;
 use aureole_client::rest::{TaskRequest, TaskState};
+use aureole_protocol::internal::v1::MembersRequest;
+use aureole_protocol::internal::v1::members_client::MembersClient;
 use aureole_servers::{Postgres, Redis};
 use serde_json::json;
 use tokio::time::{sleep, timeout};

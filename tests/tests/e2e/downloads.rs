@@ -3,9 +3,7 @@
 use std::fs;
 
 use anyhow::Context as _;
-use aureole_api::public::v1::{
-    self, circuits_client::CircuitsClient, plugins_client::PluginsClient,
-};
+use aureole_grpc::v1::{self, circuits_client::CircuitsClient, plugins_client::PluginsClient};
 use aureole_handmade::{Constant, multiply};
 use aureole_ledger::Digest;
 use aureole_tests::{KEY, Node, Options, cli, http, params_dir, plugin};

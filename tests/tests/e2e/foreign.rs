@@ -2,7 +2,7 @@
 //! it did not exist.
 
 use anyhow::{Context as _, ensure};
-use aureole_api::public::DESCRIPTORS;
+use aureole_api::DESCRIPTORS;
 use aureole_client::rest::{Role, WebhookRequest};
 use aureole_tests::{Node, Options, Receiver, key_of, preimage_input};
 use bytes::{Buf as _, BufMut as _};

@@ -1,7 +1,7 @@
 //! Creates a tenant, its key and a proof using only gRPC.
 
 use anyhow::{Context as _, ensure};
-use aureole_api::public::v1::{
+use aureole_grpc::v1::{
     self, cluster_client::ClusterClient, plugins_client::PluginsClient,
     submit_task_request::Target, tasks_client::TasksClient, tenants_client::TenantsClient,
 };

@@ -5,11 +5,11 @@ use std::fs;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use aureole_api::public::v1::{self, submit_task_request::Target, tasks_client::TasksClient};
 use aureole_client::rest::{
     CheckRequest, Labels, Task, TaskRequest, TogetherRequest, WebhookRequest,
 };
 use aureole_client::{Client, TaskQuery};
+use aureole_grpc::v1::{self, submit_task_request::Target, tasks_client::TasksClient};
 use aureole_servers::{Postgres, Redis};
 use aureole_tests::{
     KEY, Node, Options, Receiver, cli, damage, eventually, http, plugin_path, preimage_input,

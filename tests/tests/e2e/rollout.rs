@@ -3,10 +3,8 @@
 use std::fs;
 use std::time::Duration;
 
-use aureole_api::public::v1::{
-    self, circuits_client::CircuitsClient, plugins_client::PluginsClient,
-};
 use aureole_client::rest::{PluginSettingsRequest, PluginState, Role, VerifyRequest};
+use aureole_grpc::v1::{self, circuits_client::CircuitsClient, plugins_client::PluginsClient};
 use aureole_handmade::{Constant, multiply};
 use aureole_ledger::{Digest, limits::SPARE_PARAMS_BYTES_MAX};
 use aureole_tests::{KEY, Node, client_of, eventually};

@@ -3,8 +3,8 @@
 
 use std::fs;
 
-use aureole_api::public::v1::{self, proofs_client::ProofsClient};
 use aureole_client::rest::{Role, VerifyFileRequest};
+use aureole_grpc::v1::{self, proofs_client::ProofsClient};
 use aureole_handmade::{Constant, multiply};
 use aureole_ledger::Digest;
 use aureole_tests::{KEY, Node, PATIENCE, client_of, http};

@@ -5,8 +5,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use aureole_api::public::v1::{self, tasks_client::TasksClient};
 use aureole_client::rest::{CheckRequest, Task, TaskRequest, TogetherRequest, VerifyRequest};
+use aureole_grpc::v1::{self, tasks_client::TasksClient};
 use aureole_range::Range;
 use aureole_tests::{KEY, Native, Node, PATIENCE, cli, fixture, http, plugin_path, range_input};
 use serde_json::{Value, json};

@@ -1,8 +1,8 @@
 //! A node verifies a proof file in one call, and only under the key that its caller expects.
 
 use anyhow::Context as _;
-use aureole_api::public::v1::{self, proofs_client::ProofsClient};
 use aureole_client::rest::{Role, VerifyFileRequest};
+use aureole_grpc::v1::{self, proofs_client::ProofsClient};
 use aureole_tests::{KEY, Node, PATIENCE, client_of, http, range_input};
 use serde_json::{Value, json};
 

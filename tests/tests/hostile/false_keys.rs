@@ -1,10 +1,10 @@
 //! A worker with a valid certificate lies about a plugin's circuit, and the cluster does not take its word.
 
 use anyhow::{Context as _, ensure};
-use aureole_api::internal::v1::{
+use aureole_client::rest::{Circuit, CircuitRequest};
+use aureole_protocol::internal::v1::{
     self, complete_request::Result as Report, workers_client::WorkersClient,
 };
-use aureole_client::rest::{Circuit, CircuitRequest};
 use aureole_store::{Blobs as _, Digest};
 use aureole_tests::cluster::{Cluster, Layout};
 use aureole_tests::{PATIENCE, plugin};

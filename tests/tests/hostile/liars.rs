@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
-use aureole_api::internal::v1::{self, workers_client::WorkersClient};
 use aureole_coordinator::{
     CircuitKey, Claim, Config, Coordinator, InputKeys, KeyError, NoDialer, SystemClock, Verdict,
     Verifier, VerifyError,
@@ -19,6 +18,7 @@ use aureole_ledger::{
     TaskPhase, TenantId, Timings, WorkerId, codes,
 };
 use aureole_preimage::Preimage;
+use aureole_protocol::internal::v1::{self, workers_client::WorkersClient};
 use aureole_prover::{Backend as _, Halo2Ipa, ParamsDir};
 use aureole_range::Range;
 use aureole_store::Depot;

@@ -5,8 +5,8 @@ use std::path::Path;
 use std::process::{Command, Output};
 
 use anyhow::{Context as _, ensure};
-use aureole_api::public::v1::{self, plugins_client::PluginsClient};
 use aureole_client::{Client, Retries};
+use aureole_grpc::v1::{self, plugins_client::PluginsClient};
 use aureole_servers::{Need, free_address};
 use aureole_tests::{KEY, Node, Options, binary, eventually, preimage_input};
 use tonic::transport::{Certificate, Channel, ClientTlsConfig};

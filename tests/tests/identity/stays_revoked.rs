@@ -5,12 +5,12 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context as _, ensure};
-use aureole_api::internal::v1::denylists_client::DenylistsClient;
-use aureole_api::internal::v1::enrol_client::EnrolClient;
-use aureole_api::internal::v1::{DenylistRequest, SignRequest};
 use aureole_authority::{
     Identity, KeyRequest, Role, Token, Transport, enrolment_endpoint, lazy_channel,
 };
+use aureole_protocol::internal::v1::denylists_client::DenylistsClient;
+use aureole_protocol::internal::v1::enrol_client::EnrolClient;
+use aureole_protocol::internal::v1::{DenylistRequest, SignRequest};
 use aureole_tests::cluster::{Cluster, Layout};
 use aureole_tests::{PATIENCE, cli, eventually};
 

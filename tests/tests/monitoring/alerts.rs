@@ -9,7 +9,7 @@ use std::process::Command;
 use std::time::Instant;
 
 use anyhow::{Context as _, ensure};
-use aureole_api::internal::v1;
+use aureole_protocol::internal::v1;
 use aureole_servers::{Need, Postgres, Prometheus, Redis};
 use aureole_store::{Blobs as _, Digest};
 use aureole_tests::cluster::{Cluster, Layout, Store};

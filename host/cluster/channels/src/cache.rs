@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use aureole_api::leader::{COORDINATORS_MAX, Redirect};
+use aureole_protocol::leader::{COORDINATORS_MAX, Redirect};
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::runtime::Handle;

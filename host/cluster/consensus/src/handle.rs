@@ -5,9 +5,9 @@ mod members;
 
 use std::sync::Arc;
 
-use aureole_api::internal::v1::raft_server::RaftServer;
 use aureole_leadership::{LeaderParts, MemberHealth};
 use aureole_ledger::{Act, Command, Millis, Outcome, State};
+use aureole_protocol::internal::v1::raft_server::RaftServer;
 use aureole_store::TileLog;
 use openraft::rt::WatchReceiver as _;
 use tokio::runtime::Handle;

@@ -21,11 +21,11 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::raft_client::RaftClient;
 use aureole_channels::{Channel, Channels, Dial, DialError};
 use aureole_leadership::Report;
 use aureole_ledger::CertificateId;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::raft_client::RaftClient;
 use openraft::OptionalSend;
 use openraft::errors::{
     NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable,

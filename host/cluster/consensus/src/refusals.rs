@@ -11,11 +11,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::raft_client::RaftClient;
-use aureole_api::internal::v1::raft_server::RaftServer;
 use aureole_channels::NoDialer;
 use aureole_ledger::State;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::raft_client::RaftClient;
+use aureole_protocol::internal::v1::raft_server::RaftServer;
 use openraft::{ChangeMembers, Vote};
 use tempfile::TempDir;
 use tonic::Code;

@@ -7,10 +7,6 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use aureole_api::internal::v1::members_server::MembersServer;
-use aureole_api::internal::v1::raft_server::RaftServer;
-use aureole_api::internal::v1::workers_server::WorkersServer;
-use aureole_api::leader::Redirect;
 use aureole_consensus::{
     Clock, ClusterStatus, Consensus, DiskUse, Event, LeaderWatch, MayBeStale, MemberError, Members,
     MembersService, ProposeError, RaftService, StartError,
@@ -19,6 +15,10 @@ use aureole_ledger::{
     Act, Ceiling, Command, Digest, Millis, Outcome, PluginBackends, Stage, State, StateError,
     TaskId, TaskRecord, TenantId, WorkerId, WorkerView,
 };
+use aureole_protocol::internal::v1::members_server::MembersServer;
+use aureole_protocol::internal::v1::raft_server::RaftServer;
+use aureole_protocol::internal::v1::workers_server::WorkersServer;
+use aureole_protocol::leader::Redirect;
 use aureole_store::{SharedBlobs, TileLog};
 use parking_lot::Mutex;
 use tokio::runtime::Handle;

@@ -3,11 +3,11 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use aureole_api::ceremony::{MIDNIGHT, is_fingerprint};
-use aureole_api::internal::v1;
 use aureole_ledger::commands::FailAttempt;
 use aureole_ledger::{
     AttemptRef, Command, Digest, Millis, Problem, State, TaskId, TaskKind, WorkerId, codes,
 };
+use aureole_protocol::internal::v1;
 
 use crate::inner::Inner;
 use crate::wire;

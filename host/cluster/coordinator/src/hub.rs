@@ -6,10 +6,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use aureole_api::internal::v1;
 use aureole_ledger::{
     AttemptRef, Digest, Millis, Stage, TaskId, TrustRecord, WorkerGpu, WorkerId, WorkerView,
 };
+use aureole_protocol::internal::v1;
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, watch};
 use tonic::Status;

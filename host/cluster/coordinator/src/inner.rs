@@ -2,9 +2,9 @@
 
 use std::sync::{Arc, OnceLock};
 
-use aureole_api::internal::v1;
 use aureole_consensus::{Consensus, ProposeError};
 use aureole_ledger::{AttemptRef, Command, Outcome};
+use aureole_protocol::internal::v1;
 use aureole_store::SharedBlobs;
 
 use crate::command_metrics::{CommandSummary, count_times};

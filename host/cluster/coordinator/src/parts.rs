@@ -5,9 +5,9 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_api::internal::v1::Recount;
 use aureole_consensus::{Holdings, Inventory};
 use aureole_leadership::{HealthFault, LeaderParts, StorageReport};
+use aureole_protocol::internal::v1::Recount;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};

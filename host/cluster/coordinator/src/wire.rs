@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use aureole_api::internal::v1;
 use aureole_ledger::{
     AttemptRef, CircuitFacts, Completion, Digest, Problem, Refusal, Stage, TaskId, Timings,
     WorkerId, codes,
 };
+use aureole_protocol::internal::v1;
 use thiserror::Error;
 use tonic::Status;
 

@@ -20,13 +20,13 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::workers_server::Workers;
-use aureole_api::leader::Redirect;
 use aureole_consensus::{Event, ProposeError};
 use aureole_ledger::commands::{ExpireLease, RenewLeases};
 use aureole_ledger::limits::RENEWALS_MAX;
 use aureole_ledger::{AttemptRef, Command, Expiry, Millis, Outcome, WorkerId};
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::workers_server::Workers;
+use aureole_protocol::leader::Redirect;
 use aureole_telemetry::TRACEPARENT;
 use futures::Stream;
 use futures::stream::Empty;

@@ -6,7 +6,7 @@ use aureole_api::{
     Problem,
     codes::{plugin, request},
     rest::{ComponentSignature, SIGNATURE_HEADER},
-    transfer::{SLOWEST_UPLOAD, upload_time_max},
+    upload::{SLOWEST_UPLOAD, upload_time_max},
 };
 use aureole_verbs::PutPlugin;
 use axum::{

@@ -14,7 +14,7 @@ mod watch;
 
 use std::{convert::Infallible, time::Duration};
 
-use aureole_api::{Problem, codes::request, public::DESCRIPTORS};
+use aureole_api::{DESCRIPTORS, Problem, codes::request};
 use axum::{
     extract::{Request, State},
     http::{HeaderMap, header},

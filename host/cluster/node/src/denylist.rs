@@ -11,13 +11,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::internal::v1::DenylistRequest;
-use aureole_api::internal::v1::denylists_client::DenylistsClient;
-use aureole_api::leader::COORDINATORS_MAX;
 use aureole_channels::Channels;
 use aureole_coordinator::Coordinator;
 use aureole_ledger::commands::NoteReplaced;
 use aureole_ledger::{Denylist, Digest, State};
+use aureole_protocol::internal::v1::DenylistRequest;
+use aureole_protocol::internal::v1::denylists_client::DenylistsClient;
+use aureole_protocol::leader::COORDINATORS_MAX;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep, timeout};

@@ -13,12 +13,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_api::internal::v1::enrol_client::EnrolClient;
-use aureole_api::internal::v1::enrol_server::{self, EnrolServer};
-use aureole_api::internal::v1::renewal_server::{self, RenewalServer};
-use aureole_api::internal::v1::{RenewRequest, SignReply, SignRequest};
 use aureole_coordinator::Coordinator;
 use aureole_ledger::{Act, CertificateOrigin, REVOCATION_LEVEL, Revoked, TokenId};
+use aureole_protocol::internal::v1::enrol_client::EnrolClient;
+use aureole_protocol::internal::v1::enrol_server::{self, EnrolServer};
+use aureole_protocol::internal::v1::renewal_server::{self, RenewalServer};
+use aureole_protocol::internal::v1::{RenewRequest, SignReply, SignRequest};
 use tokio::sync::watch;
 use tonic::{Code, Request, Response, Status};
 

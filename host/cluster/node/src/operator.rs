@@ -10,10 +10,10 @@ mod denylist;
 use std::error::Error;
 use std::time::Duration;
 
-use aureole_api::internal::v1::member_collected::Outcome;
-use aureole_api::internal::v1::members_client::MembersClient;
-use aureole_api::internal::v1::upkeep_client::UpkeepClient;
-use aureole_api::internal::v1::{
+use aureole_protocol::internal::v1::member_collected::Outcome;
+use aureole_protocol::internal::v1::members_client::MembersClient;
+use aureole_protocol::internal::v1::upkeep_client::UpkeepClient;
+use aureole_protocol::internal::v1::{
     ArchiveRequest, ClusterStatus, CollectRequest, MemberCollected, MembersRequest,
     MoveBlobsRequest, TransferLeaderRequest,
 };

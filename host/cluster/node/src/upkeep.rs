@@ -6,14 +6,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_api::internal::v1::upkeep_server::{self, UpkeepServer};
-use aureole_api::internal::v1::{self, member_collected::Outcome};
 use aureole_coordinator::blobs::{
     CollectedReport, Collector, MemberCollected, Replicated, collect_everywhere, move_blobs,
 };
 use aureole_coordinator::{Coordinator, Requester};
 use aureole_ledger::commands::SharedService;
 use aureole_ledger::{Act, ArchiveMark, State};
+use aureole_protocol::internal::v1::upkeep_server::{self, UpkeepServer};
+use aureole_protocol::internal::v1::{self, member_collected::Outcome};
 use aureole_store::SharedArchive;
 use aureole_telemetry::causes;
 use tonic::{Request, Response, Status};

@@ -11,10 +11,10 @@ use std::path::Path;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use aureole_api::internal::v1::desk_client::DeskClient;
-use aureole_api::internal::v1::raft_client::RaftClient;
-use aureole_api::internal::v1::{RaftRequest, VerbCall};
 use aureole_node::{Config, Node, NodeRole};
+use aureole_protocol::internal::v1::desk_client::DeskClient;
+use aureole_protocol::internal::v1::raft_client::RaftClient;
+use aureole_protocol::internal::v1::{RaftRequest, VerbCall};
 use tokio::runtime::{Builder, Runtime};
 use tonic::transport::Endpoint;
 use tonic::{Code, Status};

@@ -2,10 +2,10 @@
 
 use std::error::Error as _;
 
-use aureole_api::leader::Redirect;
 use aureole_api::{Problem, codes};
 use aureole_authority::explain;
 use aureole_channels::is_connection_failure;
+use aureole_protocol::leader::Redirect;
 use tonic::{Code, Status};
 
 use super::remote::MESSAGE_BYTES_MAX;

@@ -37,11 +37,11 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_api::leader::LeaderSearch;
 use aureole_api::{Problem, rest};
 use aureole_authority::Transport;
 use aureole_desk::health;
 use aureole_gateway::Platform;
+use aureole_protocol::leader::LeaderSearch;
 use aureole_store::Cache;
 use aureole_verbs::{Caller, KeyHash};
 

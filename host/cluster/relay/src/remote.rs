@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::Problem;
-use aureole_api::internal::v1::desk_client::DeskClient;
-use aureole_api::internal::v1::{self, blob_part, upload_part, verb_reply};
-use aureole_api::leader::{LeaderSearch, Redirect};
 use aureole_authority::Transport;
 use aureole_channels::{Channel, Channels};
 use aureole_ledger::Digest;
+use aureole_protocol::internal::v1::desk_client::DeskClient;
+use aureole_protocol::internal::v1::{self, blob_part, upload_part, verb_reply};
+use aureole_protocol::leader::{LeaderSearch, Redirect};
 use aureole_telemetry::TRACEPARENT;
 use aureole_verbs::{Answer as _, Blob, Principal, PutPlugin, Verb, WireAnswer};
 use bytes::Bytes;

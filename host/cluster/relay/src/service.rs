@@ -5,12 +5,12 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use aureole_api::internal::v1::desk_server::{self, DeskServer};
-use aureole_api::internal::v1::{self, blob_part, upload_part, verb_reply};
 use aureole_api::rest::ComponentSignature;
 use aureole_api::{Problem, codes};
 use aureole_coordinator::Work;
 use aureole_desk::COMPONENT_BYTES_MAX;
+use aureole_protocol::internal::v1::desk_server::{self, DeskServer};
+use aureole_protocol::internal::v1::{self, blob_part, upload_part, verb_reply};
 use aureole_telemetry::{TRACEPARENT, adopt, is_on};
 use aureole_verbs::{Caller, PutPlugin, WireAnswer, name_of, perform_sent};
 use futures::stream::Empty;

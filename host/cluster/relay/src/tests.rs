@@ -14,8 +14,6 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
-use aureole_api::internal::v1::desk_server::{self, DeskServer};
-use aureole_api::internal::v1::{self, verb_reply};
 use aureole_api::rest::{Health, TaskState, TenantRequest};
 use aureole_api::{Problem, codes};
 use aureole_authority::Transport;
@@ -32,6 +30,8 @@ use aureole_desk::{Desk, Stores};
 use aureole_gateway::Platform as _;
 use aureole_ledger::commands;
 use aureole_ledger::{Digest, KeyId, KeyRecord, Outcome, Role, TaskId, TenantId};
+use aureole_protocol::internal::v1::desk_server::{self, DeskServer};
+use aureole_protocol::internal::v1::{self, verb_reply};
 use aureole_receipts::SignerKey;
 use aureole_store::{
     ArchivePlace, ArchivedTask, Depot, InputVault, Retention, SharedBlobs, open_archive,

@@ -28,8 +28,8 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_api::transfer::CHUNK_BYTES;
 use aureole_channels::Channels;
+use aureole_protocol::transfer::CHUNK_BYTES;
 use aureole_store::{
     BLOB_BYTES_MAX, BlobFile, BlobSource, Blobs, DepotError, Digest, Holder, SMALL_BLOB_BYTES_MAX,
     Upload, pull, pull_to_disk,

@@ -30,7 +30,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use aureole_api::internal::v1::lease;
+use aureole_protocol::internal::v1::lease;
 use aureole_store::SharedBlobs;
 use aureole_telemetry::{Ended as Counted, WorkerMeters};
 use tokio::sync::Mutex;

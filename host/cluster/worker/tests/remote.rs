@@ -15,10 +15,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::blobs_server::{self, BlobsServer};
-use aureole_api::internal::v1::uploads_server::{self, UploadsServer};
-use aureole_api::transfer;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::blobs_server::{self, BlobsServer};
+use aureole_protocol::internal::v1::uploads_server::{self, UploadsServer};
+use aureole_protocol::transfer;
 use aureole_store::{Blobs, Depot, DepotError, Digest};
 use aureole_worker::{Dial, DialError, RemoteBlobs, RemoteConfig};
 use bytes::Bytes;

@@ -1,4 +1,4 @@
-//! `cargo xtask codegen`: turns `proto/` into the Rust code under `host/api/src/generated/`, and `wit/` into
+//! `cargo xtask codegen`: turns `proto/` into Rust code and descriptors, and `wit/` into
 //! the SDK's bindings.
 //!
 //! A program of its own, because what it needs would be compiled before every other task.
@@ -21,8 +21,15 @@ use tonic_prost_build::Builder;
 /// Where the protobuf sources are, from the workspace root.
 const PROTO: &str = "proto";
 
-/// Where the generated code goes, from the workspace root. Nothing else may live there.
-const GENERATED: &str = "host/api/src/generated";
+/// The folder of each generated file, from the workspace root. Nothing else may live there.
+const GENERATED: [(&str, &str); 3] = [
+    (DESCRIPTORS, "host/api/src/generated"),
+    ("aureole.v1.rs", "host/grpc/src/generated"),
+    (
+        "aureole.internal.v1.rs",
+        "host/cluster/protocol/src/generated",
+    ),
+];
 
 /// Says where a generated file comes from.
 const HEADER: &str =
@@ -37,8 +44,8 @@ const PUBLIC: &str = "aureole/v1";
 /// The package of the public API.
 const PUBLIC_PACKAGE: &str = "aureole.v1";
 
-/// Messages that carry a secret. Their `Debug` is written by hand, in `host/api/src/internal.rs`
-/// and `host/api/src/public.rs`.
+/// Messages that carry a secret. Their `Debug` is written by hand, in `host/cluster/protocol/src/internal.rs`
+/// and `host/grpc/src/lib.rs`.
 const SECRET_MESSAGES: [&str; 13] = [
     ".aureole.internal.v1.Address",
     ".aureole.internal.v1.GetKeyReply",
@@ -68,7 +75,14 @@ const SHARED_BYTES: [&str; 3] = [
 /// # Errors
 /// Also if a source is malformed, or a file cannot be written.
 pub fn run(workspace: &Path, check: bool) -> anyhow::Result<()> {
-    update(&workspace.join(GENERATED), &generate(workspace)?, check)?;
+    let mut files = generate(workspace)?;
+    for (name, folder) in GENERATED {
+        let own = BTreeMap::from_iter(files.remove_entry(name));
+        update(&workspace.join(folder), &own, check)?;
+    }
+    if let Some(name) = files.keys().next() {
+        bail!("{name} has no folder: add it to `GENERATED` in host/tools/codegen");
+    }
     update(
         &workspace.join(bindings::FOLDER),
         &bindings::generate(workspace)?,
@@ -241,7 +255,7 @@ mod tests {
             "syntax = \"proto3\"; package x.v1; message M {}",
         )
         .unwrap();
-        let out = folder.path().join(GENERATED);
+        let out = folder.path().join("generated");
         fs::create_dir_all(&out).unwrap();
         fs::write(out.join("stranger.rs"), "").unwrap();
         let generated = generate(folder.path()).unwrap();

@@ -91,6 +91,8 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/files", &[]),
     ("host/text", &[]),
     ("host/api", &["json"]),
+    ("host/grpc", &[]),
+    ("host/cluster/protocol", &["api"]),
     ("host/sandbox/runtime", &["files", "ir", "lower"]),
     ("host/prove/backend", &["files", "ir", "kernels", "plonk"]),
     ("host/prove/check", &["ir", "audit", "bn254", "backend"]),
@@ -161,16 +163,17 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/verify/page", &[]),
     ("host/sandbox/draw", &["ir"]),
     ("host/cluster/store", &["ledger", "receipts", "text"]),
-    ("host/cluster/channels", &["api"]),
+    ("host/cluster/channels", &["protocol"]),
     ("host/cluster/leadership", &["store"]),
     (
         "host/cluster/consensus",
-        &["api", "channels", "leadership", "ledger", "store"],
+        &["channels", "leadership", "ledger", "protocol", "store"],
     ),
     (
         "host/cluster/coordinator",
         &[
             "api",
+            "protocol",
             "channels",
             "consensus",
             "files",
@@ -201,6 +204,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         "host/cluster/worker",
         &[
             "api",
+            "protocol",
             "channels",
             "ir",
             "ledger",
@@ -245,6 +249,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         "host/cluster/desk",
         &[
             "api",
+            "protocol",
             "authority",
             "channels",
             "coordinator",
@@ -266,6 +271,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         "host/cluster/relay",
         &[
             "api",
+            "protocol",
             "authority",
             "channels",
             "coordinator",

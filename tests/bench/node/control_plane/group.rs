@@ -8,7 +8,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
-use aureole_api::internal::v1::workers_client::WorkersClient;
 use aureole_coordinator::{
     CircuitKey, Claim, Config, Coordinator, Dial, DialError, Founding, InputKeys, KeyError,
     SystemClock, Verdict, Verifier, VerifyError,
@@ -21,6 +20,7 @@ use aureole_ledger::{
     Acceptance, CircuitFacts, CircuitId, Command, Completion, Digest, Millis, Outcome, Priority,
     Quotas, TaskId, TenantId, Timings, Visibility, WorkerId,
 };
+use aureole_protocol::internal::v1::workers_client::WorkersClient;
 use aureole_store::Depot;
 use tempfile::TempDir;
 use tonic::transport::server::TcpIncoming;

@@ -15,13 +15,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::workers_client::WorkersClient;
 use aureole_coordinator::{CircuitKey, Claim, InputKeys, KeyError, Verdict, Verifier, VerifyError};
 use aureole_ir::{CheckedCircuit, Limits};
 use aureole_ledger::commands::ForgetTasks;
 use aureole_ledger::{CircuitFacts, Command, Digest, Outcome, TaskId};
 use aureole_merkle::Merkle;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::workers_client::WorkersClient;
 use aureole_prover::{Halo2Ipa, ParamsDir};
 use aureole_tests::{Native, merkle_input, params_dir, processor_time};
 use serde_json::{Value, json};

@@ -4,8 +4,8 @@
 use std::convert::Infallible;
 use std::net::SocketAddr;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::raft_client::RaftClient;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::raft_client::RaftClient;
 use tokio::net::TcpListener;
 use tokio::time::timeout;
 use tonic::service::interceptor::InterceptedService;

@@ -20,7 +20,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::internal::v1;
+use aureole_protocol::internal::v1;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use openraft::ServerState;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
-use aureole_api::internal::v1::members_server::MembersServer;
+use aureole_protocol::internal::v1::members_server::MembersServer;
 use openraft::alias::WatchReceiverOf;
 use openraft::rt::WatchReceiver as _;
 

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::members_client::MembersClient;
 use aureole_channels::Channel;
 use aureole_ledger::Act;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::members_client::MembersClient;
 use openraft::rt::WatchReceiver as _;
 use tonic::{Code, Response, Status};
 

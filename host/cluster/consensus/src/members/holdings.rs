@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::members_client::MembersClient;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::members_client::MembersClient;
 use futures::future::join_all;
 use openraft::rt::WatchReceiver as _;
 use tokio::time::timeout;

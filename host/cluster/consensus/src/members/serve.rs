@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::members_server::Members as MembersRpc;
 use aureole_ledger::{Command, LEVEL};
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::members_server::Members as MembersRpc;
 use tonic::{Request, Response, Status};
 
 use super::forward::{Origin, SelfReport, Verb};

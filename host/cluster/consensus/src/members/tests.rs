@@ -7,10 +7,10 @@ mod levels;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::raft_server::{self, RaftServer};
 use aureole_channels::{Dial, DialError};
 use aureole_ledger::LEVEL;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::raft_server::{self, RaftServer};
 use openraft::{ChangeMembers, EntryPayload, Membership};
 use tempfile::TempDir;
 use tokio::net::TcpListener;

@@ -11,10 +11,10 @@
 
 use std::sync::Arc;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::members_client::MembersClient;
 use aureole_ledger::commands;
 use aureole_ledger::{Act, Command, Outcome};
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::members_client::MembersClient;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use openraft::rt::WatchReceiver as _;
 use tokio::time::{sleep, timeout};

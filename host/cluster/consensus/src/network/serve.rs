@@ -6,9 +6,9 @@
 
 use std::sync::Arc;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::raft_server::Raft as RaftRpc;
 use aureole_ledger::{LEVEL, State, StateError};
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::raft_server::Raft as RaftRpc;
 use futures::stream::Empty;
 use openraft::errors::{Fatal, RaftError};
 use openraft::raft::{AppendError, AppendResult};

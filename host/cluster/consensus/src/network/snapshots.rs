@@ -6,7 +6,7 @@
 
 use std::io::Cursor;
 
-use aureole_api::internal::v1;
+use aureole_protocol::internal::v1;
 use aureole_store::IdleTimer;
 
 use super::message::{SnapshotHeader, decode, encode};

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::raft_server::{self, RaftServer};
 use aureole_channels::{Dial, DialError};
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::raft_server::{self, RaftServer};
 use openraft::EntryPayload;
 use openraft::errors::{RPCError, StreamingError};
 use openraft::network::{RPCOption, RaftNetworkV2 as _};

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::replica_uploads_client::ReplicaUploadsClient;
-use aureole_api::internal::v1::replicas_client::ReplicasClient;
-use aureole_api::transfer;
 use aureole_channels::Channel;
 use aureole_ledger::{Digest, TaskId};
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::replica_uploads_client::ReplicaUploadsClient;
+use aureole_protocol::internal::v1::replicas_client::ReplicasClient;
+use aureole_protocol::transfer;
 use aureole_store::{Holder, HolderError, IdleTimer, InputKey, Part, Upload, unseen_time};
 use bytes::Bytes;
 use thiserror::Error;
@@ -306,7 +306,7 @@ mod tests {
 
     use std::collections::BTreeMap;
 
-    use aureole_api::internal::v1::replicas_server::{Replicas, ReplicasServer};
+    use aureole_protocol::internal::v1::replicas_server::{Replicas, ReplicasServer};
     use tokio::net::TcpListener;
     use tokio_stream::wrappers::TcpListenerStream;
     use tonic::transport::{Endpoint, Server};

@@ -19,8 +19,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
-use aureole_api::internal::v1;
 use aureole_ledger::Digest;
+use aureole_protocol::internal::v1;
 use aureole_store::{Bucket, Collected, Depot, DepotError, DigestFilter};
 use thiserror::Error;
 

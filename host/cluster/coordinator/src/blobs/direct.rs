@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::direct_server::{self, DirectServer};
 use aureole_ledger::Digest;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::direct_server::{self, DirectServer};
 use aureole_store::{Address, BLOB_BYTES_MAX, Bucket, SharedFile, SharedName};
 use tokio::sync::Mutex;
 use tonic::{Request, Response, Status};

@@ -10,7 +10,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use aureole_api::internal::v1::MoveBlobsReply;
+use aureole_protocol::internal::v1::MoveBlobsReply;
 use aureole_store::{BlobInfo, Bucket, DepotError, Digest, S3_REQUESTS_AT_ONCE};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use thiserror::Error;

@@ -9,11 +9,11 @@ use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::blobs_server::{self, BlobsServer};
-use aureole_api::internal::v1::replicas_server::{self, ReplicasServer};
-use aureole_api::transfer;
 use aureole_ledger::{Digest, TaskId};
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::blobs_server::{self, BlobsServer};
+use aureole_protocol::internal::v1::replicas_server::{self, ReplicasServer};
+use aureole_protocol::transfer;
 use aureole_store::{
     BLOB_BYTES_MAX, Blobs, Depot, DepotError, IdleTimer, Incoming, InputKey, SMALL_BLOB_BYTES_MAX,
     SharedBlobs, unseen_time,
@@ -106,7 +106,7 @@ impl TransferLimits {
         let kib = u32::try_from(in_memory.div_ceil(1024)).unwrap_or(RECEIVED_KIB_MAX);
         let _room = permit(Arc::clone(&self.received_kib).acquire_many_owned(kib).await)?;
         // A worker is not trusted, so a trickle of bytes must not hold its slot for ever.
-        let patience = RECEIVE_PATIENCE + transfer::upload_time_max(head.total);
+        let patience = RECEIVE_PATIENCE + aureole_api::upload::upload_time_max(head.total);
         let body = timeout(patience, read_body(stream, head, depot)).await;
         let (found, blob) =
             body.map_err(|_| Status::deadline_exceeded("the blob arrived too slowly"))??;

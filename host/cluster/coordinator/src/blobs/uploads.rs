@@ -5,10 +5,12 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::replica_uploads_server::{ReplicaUploads, ReplicaUploadsServer};
-use aureole_api::internal::v1::uploads_server::{Uploads, UploadsServer};
-use aureole_api::transfer;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::replica_uploads_server::{
+    ReplicaUploads, ReplicaUploadsServer,
+};
+use aureole_protocol::internal::v1::uploads_server::{Uploads, UploadsServer};
+use aureole_protocol::transfer;
 use aureole_store::{BLOB_BYTES_MAX, PART_BYTES};
 use bytes::Bytes;
 use futures::future::{BoxFuture, Shared};

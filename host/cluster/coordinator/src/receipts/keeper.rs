@@ -5,10 +5,10 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::log_client::LogClient;
 use aureole_channels::Channel;
 use aureole_consensus::apart;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::log_client::LogClient;
 use aureole_receipts::{Head, Tree, limits::NOTE_BYTES_MAX};
 use aureole_store::{TileLog, TileLogError, Upkeep};
 use tokio::task::JoinHandle;

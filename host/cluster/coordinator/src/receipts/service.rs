@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::log_server::{self, LogServer};
 use aureole_consensus::apart;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::log_server::{self, LogServer};
 use aureole_receipts::{Tile, TileReader as _};
 use aureole_store::{TileLog, TileLogError};
 use tonic::{Request, Response, Status};

@@ -12,13 +12,13 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use aureole_api::internal::v1;
 use aureole_consensus::ProposeError;
 use aureole_ledger::commands::{CompleteMeasured, CompleteTask, FailAttempt};
 use aureole_ledger::{
     Acceptance, AttemptRef, CircuitFacts, Command, Completion, Digest, Outcome, Problem, Refusal,
     Salt, Stage, State, TaskId, TaskKind, Timings, WorkerId, codes,
 };
+use aureole_protocol::internal::v1;
 use aureole_store::{DepotError, SEALED_OVERHEAD_BYTES, open_input};
 use aureole_telemetry::{adopt, is_on};
 use futures::FutureExt as _;

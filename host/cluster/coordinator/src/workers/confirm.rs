@@ -8,7 +8,6 @@
 //! worker. The attempts are in the ledger, so a new leader goes on where the old one stopped.
 
 use aureole_api::codes::task::KEY_UNCONFIRMED;
-use aureole_api::internal::v1;
 use aureole_consensus::ProposeError;
 use aureole_ledger::commands::OutgrowWorker;
 use aureole_ledger::limits::CIRCUIT_REPORT_BYTES_MAX;
@@ -16,6 +15,7 @@ use aureole_ledger::{
     CertificateFacts, CircuitFacts, Completion, Digest, Outcome, Problem, State, TaskKind,
     has_second_worker,
 };
+use aureole_protocol::internal::v1;
 use serde_json::{Value, json};
 
 use super::complete::{KEY_MISMATCH, Reported, missing};

@@ -1,8 +1,8 @@
 //! Blobs that the ledger refers to are restored after a lost disk and after corruption.
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::replicas_client::ReplicasClient;
 use aureole_ledger::Digest;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::replicas_client::ReplicasClient;
 use aureole_store::{Blobs, DepotError};
 
 use crate::town::{BlobCluster, channel, until};

@@ -1,11 +1,11 @@
 //! The replication services accept well-formed requests and refuse the rest.
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::blobs_client::BlobsClient;
-use aureole_api::internal::v1::replicas_client::ReplicasClient;
-use aureole_api::internal::v1::uploads_client::UploadsClient;
-use aureole_api::transfer;
 use aureole_ledger::Digest;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::blobs_client::BlobsClient;
+use aureole_protocol::internal::v1::replicas_client::ReplicasClient;
+use aureole_protocol::internal::v1::uploads_client::UploadsClient;
+use aureole_protocol::transfer;
 use aureole_store::{BLOB_BYTES_MAX, Blobs as _, SMALL_BLOB_BYTES_MAX};
 use bytes::Bytes;
 use futures::{StreamExt as _, stream};

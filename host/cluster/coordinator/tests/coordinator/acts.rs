@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::members_client::MembersClient;
 use aureole_coordinator::{Coordinator, Requester};
 use aureole_ledger::commands::{ArchiveActs, RecordAct};
 use aureole_ledger::limits::SUBJECT_BYTES_MAX;
 use aureole_ledger::{Act, Command};
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::members_client::MembersClient;
 use tonic::{Code, Request};
 use tracing::span::{Attributes, Id, Record};
 use tracing::{Event, Level, Metadata, Subscriber};

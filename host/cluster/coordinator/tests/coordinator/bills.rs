@@ -1,8 +1,8 @@
 //! The processor time that workers report is bounded.
 
-use aureole_api::internal::v1;
 use aureole_ledger::BILL_LEVEL;
 use aureole_ledger::commands::RaiseLevel;
+use aureole_protocol::internal::v1;
 
 use crate::kit::{LEASE, Node, PROOF, attempt_of, proved};
 

@@ -1,9 +1,9 @@
 //! Workers' results are checked before they are accepted.
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::complete_request::Result as Wire;
 use aureole_ledger::commands::{RegisterCircuit, RegisterPlugin};
 use aureole_ledger::{CircuitState, Digest, PluginState, Stage, TaskPhase, TenantId, codes};
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::complete_request::Result as Wire;
 use futures::future::join_all;
 
 use crate::kit::{Node, PROOF, Worker, attempt, attempt_of, facts, proved, task_id};

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use aureole_api::internal::v1;
 use aureole_ledger::commands::{RaiseLevel, RegisterCircuit, SubmitTask};
 use aureole_ledger::{CircuitId, Digest, LEVEL, Priority, State, TaskPhase, TenantId};
+use aureole_protocol::internal::v1;
 
 use crate::kit::{MEMORY, Node, PROOF, Worker, attempt, attempt_of, facts, proved, task_id};
 

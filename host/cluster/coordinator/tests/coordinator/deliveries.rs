@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
-use aureole_api::internal::v1;
 use aureole_coordinator::{InputKeys, KeyError};
 use aureole_ledger::commands::CancelTask;
 use aureole_ledger::{Digest, TaskId};
+use aureole_protocol::internal::v1;
 use tokio::sync::Semaphore;
 
 use crate::kit::{KEY, Node, PATIENCE, attempt, attempt_of, task_id};

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::members_client::MembersClient;
 use aureole_coordinator::NoDialer;
 use aureole_coordinator::blobs::{
     BlobMaintainer, BlobMaintainerConfig, Collector, KeyRing, Links, Replicated, references,
 };
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::members_client::MembersClient;
 use aureole_store::InputVault;
 
 use crate::group::{Group, PATIENCE, until};

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
-use aureole_api::internal::v1;
 use aureole_coordinator::{
     CircuitKey, Claim, Coordinator, NoDialer, Verdict, Verifier, VerifyError,
 };
 use aureole_ledger::commands::RegisterPlugin;
 use aureole_ledger::{Digest, TaskPhase, TenantId};
+use aureole_protocol::internal::v1;
 use tokio::time::{sleep, timeout};
 
 use crate::group::{Group, until};

@@ -6,9 +6,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::workers_client::WorkersClient;
-use aureole_api::internal::v1::workers_server::WorkersServer;
 use aureole_coordinator::{
     CircuitKey, Claim, Clock, Config, Coordinator, InputKeys, KeyError, NoDialer, Verdict,
     Verifier, VerifyError, WorkersService,
@@ -19,6 +16,9 @@ use aureole_ledger::{
     Command, Completion, Digest, Outcome, Priority, Reading, TaskId, TaskRecord, TenantId, Timings,
     Visibility, WorkerId,
 };
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::workers_client::WorkersClient;
+use aureole_protocol::internal::v1::workers_server::WorkersServer;
 use aureole_store::Depot;
 use tempfile::TempDir;
 use tonic::Streaming;

@@ -1,11 +1,11 @@
 //! Workers with a group of several members: redirection to the leader, and what survives a change
 //! of leader.
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::workers_client::WorkersClient;
-use aureole_api::leader::Redirect;
 use aureole_coordinator::Coordinator;
 use aureole_ledger::{Digest, TaskPhase, TaskRecord};
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::workers_client::WorkersClient;
+use aureole_protocol::leader::Redirect;
 
 use crate::group::{Group, numbered, until};
 use crate::kit::{PROOF, Worker, attempt_of, proved};

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use aureole_api::internal::v1;
 use aureole_ledger::commands::{CancelTask, RegisterPlugin};
 use aureole_ledger::{Outcome, TaskPhase, TenantId, codes};
+use aureole_protocol::internal::v1;
 
 use crate::kit::{KEY, LEASE, Node, PATIENCE, PROOF, Worker, attempt, attempt_of, task_id};
 

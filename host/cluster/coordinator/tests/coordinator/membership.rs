@@ -4,9 +4,9 @@ use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::members_client::MembersClient;
 use aureole_coordinator::{Coordinator, Founding, MemberError, StartError};
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::members_client::MembersClient;
 use aureole_store::Depot;
 use tokio::task::JoinHandle;
 

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use aureole_api::internal::v1;
 use aureole_ledger::commands::{RaiseLevel, RegisterPlugin};
 use aureole_ledger::limits::CEREMONY_WAIT_MS;
 use aureole_ledger::{Digest, LEVEL, TaskPhase, TenantId, codes};
+use aureole_protocol::internal::v1;
 
 use crate::kit::{DESCRIPTION, Node, PROOF, Worker, attempt, attempt_of, task_id};
 

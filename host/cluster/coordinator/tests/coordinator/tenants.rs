@@ -1,9 +1,9 @@
 //! What the leader keeps of a tenant's work: the cause of a sealed failure, and the size of a circuit.
 
-use aureole_api::internal::v1;
 use aureole_ledger::commands::{RaiseLevel, RegisterCircuit, WeighCircuit};
 use aureole_ledger::limits::SPARE_BYTES_MAX;
 use aureole_ledger::{CircuitId, Digest, LEVEL, Problem, TaskId, TaskRecord, TenantId};
+use aureole_protocol::internal::v1;
 use aureole_store::open_input;
 
 use crate::kit::{KEY, Node, attempt_of, facts, submit, task_id};

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use aureole_api::internal::v1;
 use aureole_coordinator::{Event, ProposeError};
 use aureole_ledger::commands::{
     CompleteTask, ForgetTasks, LeaseTask, RegisterCircuit, RevokeVerifyingKey, SubmitTask,
@@ -11,6 +10,7 @@ use aureole_ledger::{
     Acceptance, CircuitId, Command, CommandError, Completion, Digest, Outcome, Stage, TaskPhase,
     TenantId, Timings, WorkerId, codes,
 };
+use aureole_protocol::internal::v1;
 
 use crate::kit::{Node, PATIENCE, PROOF, attempt_of, facts, task_id};
 

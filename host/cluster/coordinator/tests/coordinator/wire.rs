@@ -1,6 +1,6 @@
 //! What workers send is checked: each refusal names the field.
 
-use aureole_api::internal::v1;
+use aureole_protocol::internal::v1;
 use tonic::Code;
 
 use crate::kit::{Client, Node, attempt};

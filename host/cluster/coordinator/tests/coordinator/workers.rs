@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use aureole_api::internal::v1;
 use aureole_ledger::commands::{CancelTask, RegisterPlugin, TrustWorker};
 use aureole_ledger::{Digest, Outcome, TaskPhase, TenantId, codes};
+use aureole_protocol::internal::v1;
 use tonic::Code;
 
 use crate::kit::{

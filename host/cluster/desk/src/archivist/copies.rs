@@ -9,11 +9,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use aureole_api::internal::v1::history_client::HistoryClient;
 use aureole_channels::Channel;
 use aureole_coordinator::blobs::Peers;
 use aureole_coordinator::{Coordinator, DialError, MayBeStale};
 use aureole_ledger::{ArchiveMark, State};
+use aureole_protocol::internal::v1::history_client::HistoryClient;
 use aureole_store::{
     Archive as _, ArchiveError, ArchivedTask, CopyFault, CopyPage, Depot, DepotError, SqliteArchive,
 };

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use aureole_api::internal::v1::history_client::HistoryClient;
-use aureole_api::internal::v1::history_server::{self, HistoryServer};
-use aureole_api::internal::v1::{HistoryJson, ReachReply};
 use aureole_channels::Channel;
 use aureole_coordinator::DialError;
 use aureole_coordinator::blobs::Peers;
 use aureole_ledger::Digest;
+use aureole_protocol::internal::v1::history_client::HistoryClient;
+use aureole_protocol::internal::v1::history_server::{self, HistoryServer};
+use aureole_protocol::internal::v1::{HistoryJson, ReachReply};
 use aureole_store::{RowDigest, SPAN_ROWS, Span, SqliteArchive, Table};
 use aureole_telemetry::causes;
 use serde::Serialize;

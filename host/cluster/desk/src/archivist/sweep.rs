@@ -9,9 +9,9 @@ use std::error::Error;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use aureole_api::internal::v1::HistoryJson;
 use aureole_coordinator::blobs::{Membership, Peers};
 use aureole_ledger::Millis;
+use aureole_protocol::internal::v1::HistoryJson;
 use aureole_store::{ArchiveError, Expiry, Retention, SharedArchive};
 use futures::future::join_all;
 use tokio::time::timeout;

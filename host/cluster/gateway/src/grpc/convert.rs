@@ -6,9 +6,8 @@
 use std::{collections::HashMap, fmt, sync::LazyLock};
 
 use aureole_api::{
-    Problem,
+    DESCRIPTORS, Problem,
     codes::{circuit, json, node, request},
-    public::DESCRIPTORS,
     rest::PluginRef,
 };
 use base64::{Engine as _, prelude::BASE64_STANDARD};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use aureole_api::public::DESCRIPTORS;
+use aureole_api::DESCRIPTORS;
 use prost::Message as _;
 use prost_types::{DescriptorProto, FileDescriptorSet};
 

@@ -2,12 +2,12 @@
 
 use std::{collections::BTreeSet, num::NonZeroU32};
 
-use aureole_api::public::v1::{
+use aureole_client::rest::{Stage, TaskState};
+use aureole_gateway::{Config, Rates, limits};
+use aureole_grpc::v1::{
     self, circuits_client::CircuitsClient, keys_client::KeysClient, plugins_client::PluginsClient,
     proofs_client::ProofsClient, receipts_client::ReceiptsClient, tasks_client::TasksClient,
 };
-use aureole_client::rest::{Stage, TaskState};
-use aureole_gateway::{Config, Rates, limits};
 use aureole_ledger::Role;
 use tokio_stream::StreamExt as _;
 use tonic::{

@@ -3,12 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use aureole_api::public::v1::{
+use aureole_client::{codes, rest};
+use aureole_gateway::{Access, grpc_methods, openapi, table};
+use aureole_grpc::v1::{
     self, cluster_client::ClusterClient, errors_client::ErrorsClient,
     plugins_client::PluginsClient, tenants_client::TenantsClient, webhooks_client::WebhooksClient,
 };
-use aureole_client::{codes, rest};
-use aureole_gateway::{Access, grpc_methods, openapi, table};
 use aureole_ledger::Role;
 use aureole_verbs::{CreateApiKey, ListActs, PutTenant};
 use axum::http::Method;

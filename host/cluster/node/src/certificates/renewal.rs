@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::internal::v1::RenewRequest;
-use aureole_api::internal::v1::renewal_client::RenewalClient;
 use aureole_channels::Channels;
 use aureole_coordinator::Coordinator;
+use aureole_protocol::internal::v1::RenewRequest;
+use aureole_protocol::internal::v1::renewal_client::RenewalClient;
 use tokio::time::{sleep, timeout};
 use tonic::{Code, Status};
 use tower::BoxError;

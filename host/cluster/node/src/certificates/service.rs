@@ -8,16 +8,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_api::internal::v1::certificates_client::CertificatesClient;
-use aureole_api::internal::v1::certificates_server::{self, CertificatesServer};
-use aureole_api::internal::v1::revoke_request::Target;
-use aureole_api::internal::v1::{
-    CertificateList, CertificateUse, ListCertificatesRequest, RevokeRequest,
-};
 use aureole_channels::Channels;
 use aureole_coordinator::{Coordinator, MemberStatus, Requester};
 use aureole_ledger::{
     Act, CertificateFacts, CertificateId, IdError, REVOCATION_LEVEL, Revoked, State,
+};
+use aureole_protocol::internal::v1::certificates_client::CertificatesClient;
+use aureole_protocol::internal::v1::certificates_server::{self, CertificatesServer};
+use aureole_protocol::internal::v1::revoke_request::Target;
+use aureole_protocol::internal::v1::{
+    CertificateList, CertificateUse, ListCertificatesRequest, RevokeRequest,
 };
 use tokio::time::timeout;
 use tonic::{Request, Response, Status};

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_api::internal::v1::denylists_server::{Denylists, DenylistsServer};
-use aureole_api::internal::v1::{DenylistReply, DenylistRequest};
 use aureole_coordinator::Coordinator;
 use aureole_ledger::State;
+use aureole_protocol::internal::v1::denylists_server::{Denylists, DenylistsServer};
+use aureole_protocol::internal::v1::{DenylistReply, DenylistRequest};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};

@@ -6,9 +6,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::internal::v1::SignRequest;
-use aureole_api::internal::v1::enrol_client::EnrolClient;
 use aureole_ledger::Act;
+use aureole_protocol::internal::v1::SignRequest;
+use aureole_protocol::internal::v1::enrol_client::EnrolClient;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;

@@ -1,9 +1,9 @@
 //! The client behind `aureole cluster certificates` and `revoke`.
 
-use aureole_api::internal::v1::certificates_client::CertificatesClient;
-use aureole_api::internal::v1::revoke_request::Target;
-use aureole_api::internal::v1::{CertificateList, ListCertificatesRequest, RevokeRequest};
 use aureole_api::rest::Timestamp;
+use aureole_protocol::internal::v1::certificates_client::CertificatesClient;
+use aureole_protocol::internal::v1::revoke_request::Target;
+use aureole_protocol::internal::v1::{CertificateList, ListCertificatesRequest, RevokeRequest};
 use serde::Serialize;
 
 use super::{CHANGE_TIMEOUT, Operator, OperatorError, STATUS_TIMEOUT};

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use aureole_api::internal::v1::{AddMemberRequest, RemoveMemberRequest};
+use aureole_protocol::internal::v1::{AddMemberRequest, RemoveMemberRequest};
 use tonic::{Code, Status};
 
 use super::{CHANGE_TIMEOUT, ClusterReport, Operator, OperatorError, read, reason};

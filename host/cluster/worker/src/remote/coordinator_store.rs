@@ -3,12 +3,12 @@
 use std::fmt;
 use std::sync::Arc;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::blobs_client::BlobsClient;
-use aureole_api::internal::v1::direct_client::DirectClient;
-use aureole_api::internal::v1::uploads_client::UploadsClient;
-use aureole_api::transfer;
 use aureole_channels::Channel;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::blobs_client::BlobsClient;
+use aureole_protocol::internal::v1::direct_client::DirectClient;
+use aureole_protocol::internal::v1::uploads_client::UploadsClient;
+use aureole_protocol::transfer;
 use aureole_store::{DepotError, Digest, HolderError, IdleTimer, Part, Upload, unseen_time};
 use bytes::Bytes;
 use parking_lot::Mutex;

@@ -5,9 +5,9 @@
 use std::error::Error as StdError;
 use std::path::Path;
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::direct_client::DirectClient;
 use aureole_channels::Channel;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::direct_client::DirectClient;
 use aureole_store::{Address, BLOB_BYTES_MAX, BlobFile, Digest, Incoming, SharedName};
 use tokio::time::timeout;
 use tonic::{Code, Status};

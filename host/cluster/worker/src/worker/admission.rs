@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::codes::circuit::COST;
-use aureole_api::internal::v1::Allowance;
+use aureole_protocol::internal::v1::Allowance;
 use aureole_store::Digest;
 use bytes::Bytes;
 use parking_lot::Mutex;

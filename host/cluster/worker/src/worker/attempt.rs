@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use aureole_api::internal::v1::{self, complete_request, lease};
+use aureole_protocol::internal::v1::{self, complete_request, lease};
 use aureole_store::{DepotError, Digest, InputKey, Secret, open_input, seal_with};
 use bytes::Bytes;
 use tokio::time::{Instant, sleep_until};

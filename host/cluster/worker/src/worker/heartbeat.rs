@@ -7,9 +7,9 @@
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 
-use aureole_api::internal::v1::workers_client::WorkersClient;
-use aureole_api::internal::v1::{HeartbeatReply, HeartbeatRequest, WarmCircuits};
-use aureole_api::leader::Redirect;
+use aureole_protocol::internal::v1::workers_client::WorkersClient;
+use aureole_protocol::internal::v1::{HeartbeatReply, HeartbeatRequest, WarmCircuits};
+use aureole_protocol::leader::Redirect;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};

@@ -8,9 +8,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::internal::v1::workers_client::WorkersClient;
-use aureole_api::internal::v1::{self, assignment};
-use aureole_api::leader::Redirect;
+use aureole_protocol::internal::v1::workers_client::WorkersClient;
+use aureole_protocol::internal::v1::{self, assignment};
+use aureole_protocol::leader::Redirect;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;

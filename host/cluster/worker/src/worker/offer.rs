@@ -1,9 +1,10 @@
 //! The ceremonies' parameters that come with a lease. A worker fetches only the file that its circuit needs.
 
-use aureole_api::{ceremony, internal::v1};
+use aureole_api::ceremony;
 use aureole_ir::{Backend, Circuit};
 use aureole_ledger::CeremonyParams;
 use aureole_ledger::codes::CEREMONY_MISSING;
+use aureole_protocol::internal::v1;
 use aureole_store::Digest;
 use parking_lot::Mutex;
 

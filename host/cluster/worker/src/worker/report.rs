@@ -7,10 +7,10 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::internal::v1::workers_client::WorkersClient;
-use aureole_api::internal::v1::{self, complete_request};
-use aureole_api::leader::Redirect;
 use aureole_channels::Channel;
+use aureole_protocol::internal::v1::workers_client::WorkersClient;
+use aureole_protocol::internal::v1::{self, complete_request};
+use aureole_protocol::leader::Redirect;
 use aureole_telemetry::{TRACEPARENT, traceparent};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout, timeout_at};

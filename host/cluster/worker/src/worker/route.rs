@@ -13,7 +13,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::leader::{LeaderSearch, Redirect};
+use aureole_protocol::leader::{LeaderSearch, Redirect};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 

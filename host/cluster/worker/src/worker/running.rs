@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::internal::v1;
+use aureole_protocol::internal::v1;
 use aureole_store::TaskId;
 use parking_lot::Mutex;
 use tokio::sync::watch;

@@ -7,9 +7,9 @@ use std::sync::{Arc, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use aureole_api::internal::v1::workers_server::{Workers, WorkersServer};
-use aureole_api::internal::v1::{self, assignment};
-use aureole_api::leader::Redirect;
+use aureole_protocol::internal::v1::workers_server::{Workers, WorkersServer};
+use aureole_protocol::internal::v1::{self, assignment};
+use aureole_protocol::leader::Redirect;
 use aureole_worker::DialError;
 use parking_lot::Mutex;
 use tokio::net::TcpListener;

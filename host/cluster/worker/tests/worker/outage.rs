@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_api::internal::v1::complete_request::Result as Outcome;
+use aureole_protocol::internal::v1::complete_request::Result as Outcome;
 use aureole_store::{BlobSource, Blobs, Depot, DepotError, Digest};
 use bytes::Bytes;
 use parking_lot::Mutex;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use aureole_api::internal::v1::complete_request::Result as Outcome;
-use aureole_api::internal::v1::{self, lease::Work};
+use aureole_protocol::internal::v1::complete_request::Result as Outcome;
+use aureole_protocol::internal::v1::{self, lease::Work};
 use aureole_prover::Verdict;
 use aureole_store::Digest;
 use aureole_worker::together;

@@ -3,8 +3,8 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use aureole_api::internal::v1::complete_request::Result as Outcome;
-use aureole_api::internal::v1::{self, lease::Work};
+use aureole_protocol::internal::v1::complete_request::Result as Outcome;
+use aureole_protocol::internal::v1::{self, lease::Work};
 use aureole_store::{Digest, SharedBlobs, TaskId, seal_input};
 use aureole_telemetry::WorkerMeters;
 use aureole_worker::{Provers, Sandboxes, Worker, WorkerConfig};

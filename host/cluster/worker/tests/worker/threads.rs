@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use aureole_api::internal::v1::complete_request::Result as Outcome;
 use aureole_handmade::Constant;
 use aureole_ledger::{MemoryNeed, ProvingSpeed};
+use aureole_protocol::internal::v1::complete_request::Result as Outcome;
 use aureole_prover::Verdict;
 use aureole_sdk::ir::{Circuit, Witness};
 use aureole_sdk::native;

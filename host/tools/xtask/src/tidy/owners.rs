@@ -57,7 +57,7 @@ const OWNERS: [(&str, &[&str]); 31] = [
     ),
     ("jsonwebtoken", &["host/cluster/oidc"]),
     ("ratatui", &["host/cluster/top"]),
-    ("prost", &["host/api"]),
+    ("prost", &["host/cluster/protocol", "host/grpc"]),
     ("prost-reflect", &["host/cluster/gateway"]),
     ("jsonschema", &["host/sandbox/schema"]),
     ("chacha20poly1305", &["host/cluster/store"]),

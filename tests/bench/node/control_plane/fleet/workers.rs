@@ -13,9 +13,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::workers_client::WorkersClient;
 use aureole_ledger::Digest;
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::workers_client::WorkersClient;
 use aureole_tests::processor_time;
 use rustix::process::{Resource, getrlimit, setrlimit};
 use serde_json::{Value, json};

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use aureole_api::internal::v1;
-use aureole_api::internal::v1::raft_server::{self, RaftServer};
 use aureole_ledger::commands::{ArchiveActs, MarkArchive, RaiseLevel};
 use aureole_ledger::{ArchiveId, ArchiveMark, Command, LEVEL, Outcome, State};
+use aureole_protocol::internal::v1;
+use aureole_protocol::internal::v1::raft_server::{self, RaftServer};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio_stream::wrappers::TcpListenerStream;

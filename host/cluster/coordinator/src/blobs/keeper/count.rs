@@ -6,8 +6,8 @@
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
-use aureole_api::internal::v1::Recount;
 use aureole_consensus::RECOUNT_PATIENCE;
+use aureole_protocol::internal::v1::Recount;
 use tokio::time::timeout;
 
 use super::{Shared, Upkeep};

@@ -2,7 +2,8 @@
 //! redirects.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::Mutex;
 
 use super::{COORDINATORS_MAX, Redirect, is_address};
 
@@ -40,7 +41,7 @@ impl LeaderSearch {
     /// Returns the address to ask now: the leader's, or without one each coordinator in turn.
     #[must_use]
     pub fn next(&self) -> String {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         if let Some(leader) = known.leader.clone() {
             known.round.retain(|address| *address != leader);
             return leader;
@@ -55,12 +56,12 @@ impl LeaderSearch {
     /// Returns all known addresses, each once, the leader's first.
     #[must_use]
     pub fn addresses(&self) -> Vec<String> {
-        self.lock().addresses(&self.seeds)
+        self.known.lock().addresses(&self.seeds)
     }
 
     /// Records that an address answered as the leader.
     pub fn follow(&self, address: &str) {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         if known.leader.as_deref() != Some(address) {
             known.leader = Some(address.to_owned());
             known.round.clear();
@@ -72,7 +73,7 @@ impl LeaderSearch {
 
     /// Records that an address is not the leader or, without a redirect, that it did not answer.
     pub fn doubt(&self, address: &str, redirect: Option<Redirect>) {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         if known.leader.as_deref() == Some(address) {
             known.leader = None;
         }
@@ -91,11 +92,7 @@ impl LeaderSearch {
     /// Records the addresses of the members. Invalid ones are left out, and an empty list is
     /// ignored.
     pub fn learn(&self, members: &[String]) {
-        self.lock().learn(members);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, SearchState> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        self.known.lock().learn(members);
     }
 }
 

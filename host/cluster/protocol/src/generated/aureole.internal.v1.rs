@@ -7730,7 +7730,7 @@ pub mod workers_client {
     ///
     /// The leader alone answers. Any other member refuses with UNAVAILABLE and the metadata
     /// `aureole-not-leader: 1`, `aureole-leader: host:port` where the leader is known, and
-    /// `aureole-coordinators: host:port,host:port` (`host/api/src/leader.rs`). A Join waits a moment for an
+    /// `aureole-coordinators: host:port,host:port` (`host/cluster/protocol/src/leader.rs`). A Join waits a moment for an
     /// election to end before it is refused.
     #[derive(Debug, Clone)]
     pub struct WorkersClient<T> {
@@ -8032,7 +8032,7 @@ pub mod workers_server {
     ///
     /// The leader alone answers. Any other member refuses with UNAVAILABLE and the metadata
     /// `aureole-not-leader: 1`, `aureole-leader: host:port` where the leader is known, and
-    /// `aureole-coordinators: host:port,host:port` (`host/api/src/leader.rs`). A Join waits a moment for an
+    /// `aureole-coordinators: host:port,host:port` (`host/cluster/protocol/src/leader.rs`). A Join waits a moment for an
     /// election to end before it is refused.
     #[derive(Debug)]
     pub struct WorkersServer<T> {

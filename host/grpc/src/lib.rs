@@ -1,4 +1,4 @@
-//! The public gRPC API: typed clients, and the descriptors that the gateway serves it from.
+//! Typed clients of the public gRPC API. The gateway serves that API from its descriptors, and needs none of these types.
 //!
 //! The code of messages and clients is generated from `proto/aureole/v1/`. `Debug` of messages with secrets is
 //! written by hand.
@@ -17,9 +17,6 @@ use std::fmt;
 #[rustfmt::skip]
 #[path = "generated/aureole.v1.rs"]
 pub mod v1;
-
-/// The descriptors of the public API's files.
-pub const DESCRIPTORS: &[u8] = include_bytes!("generated/aureole.v1.bin");
 
 /// Hides the input, because debug output ends up in logs.
 impl fmt::Debug for v1::SubmitTaskRequest {

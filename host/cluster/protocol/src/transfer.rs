@@ -5,7 +5,6 @@
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use std::time::Duration;
 use std::{fmt, io};
 
 use bytes::{Bytes, BytesMut};
@@ -18,10 +17,6 @@ use crate::internal::v1::{BlobChunk, BlobHead, PutBlobRequest, PutPartRequest};
 
 /// Bytes in one message: a quarter of a second at 2 Mbit/s, so that a slow link does not look silent.
 pub const CHUNK_BYTES: usize = 64 << 10;
-
-/// Bytes a second of the slowest upload that nodes and clients wait for: 64 kbit/s. Without a lower
-/// bound, a trickle of bytes could hold a gateway's memory for days.
-pub const SLOWEST_UPLOAD: u64 = 8 * 1024;
 
 /// The stable code of a refusal.
 const CODE: &str = "aureole-code";
@@ -53,11 +48,6 @@ impl fmt::Debug for PutMessages {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("PutMessages").finish_non_exhaustive()
     }
-}
-
-/// How long this many bytes take at [`SLOWEST_UPLOAD`].
-pub const fn upload_time_max(bytes: u64) -> Duration {
-    Duration::from_millis(bytes.saturating_mul(1000) / SLOWEST_UPLOAD)
 }
 
 /// The messages that send a blob of `total` bytes while it is read. They end at a part that cannot
@@ -207,7 +197,7 @@ pub fn refusal(status: Code, code: &str, message: impl Into<String>) -> Status {
 #[must_use]
 pub fn code_of(status: &Status) -> Option<&'static str> {
     let code = status.metadata().get(CODE)?.to_str().ok()?;
-    crate::codes::find(code).map(|known| known.code)
+    aureole_api::codes::find(code).map(|known| known.code)
 }
 
 fn pieces(bytes: &Bytes) -> impl Iterator<Item = Bytes> + Send + use<> {

@@ -1,0 +1,5 @@
+//! The cluster's private protocol: its gRPC messages and services, the redirect to the leader, and transfers of blobs.
+
+pub mod internal;
+pub mod leader;
+pub mod transfer;
