@@ -293,14 +293,18 @@ fn an_assert_on_a_hint_is_forged_in_a_circuit_without_outputs() -> anyhow::Resul
 }
 
 #[test]
-fn without_circoms_output_each_choice_in_an_asserted_signal_is_reported() -> anyhow::Result<()> {
+fn without_circoms_current_output_each_choice_in_an_asserted_signal_is_reported()
+-> anyhow::Result<()> {
     let user = User::alone()?;
     let templates = format!("{INCLUDES} {}", DIVIDE.replace("MEND", ""));
     let r1cs = user.compile("main", &templates, &[])?;
     user.write("input.json", r#"{"a": 31415, "b": 271}"#)?;
     user.run("plugin build main.r1cs")?.text()?;
+    std::fs::File::open(&r1cs)?.set_modified(std::time::UNIX_EPOCH)?;
+    let outdated = user.refusal("plugin fuzz main.wasm --input input.json")?;
     std::fs::remove_file(r1cs)?;
     let said = user.refusal("plugin fuzz main.wasm --input input.json")?;
+    assert_eq!(said, outdated);
     assert_says(
         &said,
         &["which an `assert` never sees", "keep the output of"],

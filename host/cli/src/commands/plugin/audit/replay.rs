@@ -4,6 +4,7 @@
 //! from circom's output in the author's folder, when the first forgery needs it.
 
 use std::cell::LazyCell;
+use std::path::PathBuf;
 
 use aureole_audit::Replayed;
 use aureole_circom::WIRES_INPUT;
@@ -12,7 +13,7 @@ use serde_json::Value;
 use tokio::runtime::Handle;
 
 use super::{Auditor, sources::Sources};
-use crate::commands::plugin::build::circom::{ReplayPlugin, for_replays};
+use crate::commands::plugin::build::circom::{ReplayPlugin, for_replays, is_much_older};
 use crate::commands::plugin::circom_files;
 use crate::host::{Recording, secret};
 
@@ -23,10 +24,17 @@ pub(super) fn judge<'a>(
     sources: &'a Sources,
 ) -> impl Fn(&str, &Witness) -> Replayed + 'a {
     let plugin = LazyCell::new(|| {
-        circom_files::below(auditor.folder, "r1cs").find_map(|r1cs| {
-            let built = for_replays(&r1cs, &auditor.description.summary, &recording.circuit);
-            Handle::current().block_on(built).ok()
-        })
+        // An `assert` changes no constraint, so only its age shows that an output lacks the newest one.
+        let is_current = |r1cs: &PathBuf| {
+            let mut files = sources.files_with_asserts();
+            files.all(|source| is_much_older(r1cs, source).is_ok_and(|is_older| !is_older))
+        };
+        circom_files::below(auditor.folder, "r1cs")
+            .filter(is_current)
+            .find_map(|r1cs| {
+                let built = for_replays(&r1cs, &auditor.description.summary, &recording.circuit);
+                Handle::current().block_on(built).ok()
+            })
     });
     move |input, witness| {
         let plugin = (*plugin).as_ref();

@@ -136,6 +136,14 @@ impl Sources {
         all
     }
 
+    /// The files with an `assert` on a computed signal.
+    #[cfg(feature = "evm")]
+    pub(super) fn files_with_asserts(&self) -> impl Iterator<Item = &Path> {
+        let own = self.0.values().flatten().filter(|it| !it.is_in_library());
+        own.filter(|it| !it.asserted().is_empty())
+            .map(|it| &*it.file)
+    }
+
     /// The file of the template of this name that has an `assert` in this line.
     #[cfg(feature = "evm")]
     pub(super) fn file_with_assert(&self, template: &str, line: usize) -> Option<&Path> {

@@ -248,7 +248,7 @@ fn translate(
 }
 
 /// circom writes the R1CS first, and a copy or a checkout writes all files within moments.
-pub(super) fn is_much_older(file: &Path, r1cs: &Path) -> io::Result<bool> {
+pub(in crate::commands::plugin) fn is_much_older(file: &Path, r1cs: &Path) -> io::Result<bool> {
     let (own, r1cs) = (
         fs::metadata(file)?.modified()?,
         fs::metadata(r1cs)?.modified()?,
