@@ -6,7 +6,7 @@ use std::time::Duration;
 use aureole_client::rest::{PluginSettingsRequest, PluginState, Role, VerifyRequest};
 use aureole_grpc::v1::{self, circuits_client::CircuitsClient, plugins_client::PluginsClient};
 use aureole_handmade::{Constant, multiply};
-use aureole_ledger::{Digest, limits::SPARE_PARAMS_BYTES_MAX};
+use aureole_ledger::{Digest, limits::EVICTABLE_PARAMS_BYTES_MAX};
 use aureole_tests::{KEY, Node, client_of, eventually};
 use serde_json::json;
 
@@ -454,7 +454,7 @@ mod suite_node {
         let proof = task.proof.and_then(|it| it.base64);
         let claim = json!({"circuit": ids[2], "public_inputs": task.public_inputs, "proof": proof});
         let claim: VerifyRequest = serde_json::from_value(claim)?;
-        for number in 1..=SPARE_PARAMS_BYTES_MAX / TEXT_BYTES as u64 {
+        for number in 1..=EVICTABLE_PARAMS_BYTES_MAX / TEXT_BYTES as u64 {
             node.circuit("product", large(number)).await?;
             if number % 100 == 0 {
                 assert!(client.verify(&claim).await?.valid);

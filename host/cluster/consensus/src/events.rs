@@ -1,11 +1,11 @@
 //! Notifies waiting tasks of changes. Notifications may be missed; then the task reads the state.
 
 use aureole_ledger::commands::{
-    CancelTask, ExpireLease, ExpireTask, FailAttempt, LeaseTask, OutgrowWorker, RecordAct,
+    CancelTask, ExpireLease, ExpireTask, FailAttempt, LeaseTask, OutgrowWorker, RecordAction,
     RefuseTask, RegisterWeighed, SubmitAs, SubmitLabelled, SubmitTask,
 };
 use aureole_ledger::{
-    Act, CircuitId, Command, Completion, Digest, Outcome, Stage, State, TaskId, TaskKind,
+    AuditAction, CircuitId, Command, Completion, Digest, Outcome, Stage, State, TaskId, TaskKind,
 };
 
 /// Something changed.
@@ -79,8 +79,8 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         Command::SignPlugin(sign) => vec![Event::PluginChanged(sign.component)],
         Command::SharePlugin(share) => vec![Event::PluginChanged(share.component)],
         // These may have taken leases from revoked workers, or failed the tasks of a revoked key.
-        Command::RecordAct(RecordAct {
-            act: Act::CertificateRevoked { .. } | Act::VerifyingKeyRevoked { .. },
+        Command::RecordAction(RecordAction {
+            act: AuditAction::CertificateRevoked { .. } | AuditAction::VerifyingKeyRevoked { .. },
             ..
         }) => vec![Event::Replaced],
         Command::NoteWorker(note) => {
@@ -107,16 +107,16 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::CreateKey { .. }
         | Command::RevokeKey { .. }
         | Command::PublishVerifyingKey { .. }
-        | Command::ArchiveActs { .. }
-        | Command::RecordAct { .. }
+        | Command::ArchiveEntries { .. }
+        | Command::RecordAction { .. }
         | Command::MarkArchive { .. }
         | Command::RaiseLevel { .. }
         | Command::TrustWorker { .. }
         | Command::KeepParams { .. }
         | Command::KeepCeremony { .. }
         | Command::BranchLog { .. }
-        | Command::RecordClaim { .. }
-        | Command::WeighCircuit { .. }
+        | Command::RecordMarker { .. }
+        | Command::RecordCircuitSize { .. }
         | Command::UseCircuit { .. }
         | Command::OfferKey { .. }
         | Command::ConfigurePlugin { .. }

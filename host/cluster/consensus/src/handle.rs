@@ -6,7 +6,7 @@ mod members;
 use std::sync::Arc;
 
 use aureole_leadership::{LeaderParts, MemberHealth};
-use aureole_ledger::{Act, Command, Millis, Outcome, State};
+use aureole_ledger::{AuditAction, Command, Millis, Outcome, State};
 use aureole_protocol::internal::v1::raft_server::RaftServer;
 use aureole_store::TileLog;
 use openraft::rt::WatchReceiver as _;
@@ -106,7 +106,7 @@ impl Consensus {
     ///
     /// # Errors
     /// Why the leader did not confirm it. It may still have been recorded.
-    pub async fn record(&self, act: Act, actor: &str) -> Result<(), String> {
+    pub async fn record(&self, act: AuditAction, actor: &str) -> Result<(), String> {
         self.audit.record(act, actor).await
     }
 

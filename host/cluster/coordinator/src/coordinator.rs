@@ -12,8 +12,8 @@ use aureole_consensus::{
     MembersService, ProposeError, RaftService, StartError,
 };
 use aureole_ledger::{
-    Act, Ceiling, Command, Digest, Millis, Outcome, PluginBackends, Stage, State, StateError,
-    TaskId, TaskRecord, TenantId, WorkerId, WorkerView,
+    AuditAction, Ceiling, Command, Digest, Millis, Outcome, PluginBackends, Stage, State,
+    StateError, TaskId, TaskRecord, TenantId, WorkerId, WorkerView,
 };
 use aureole_protocol::internal::v1::members_server::MembersServer;
 use aureole_protocol::internal::v1::raft_server::RaftServer;
@@ -154,7 +154,7 @@ impl Coordinator {
 
     /// Records an administrative act that happened on this member. The act itself has already
     /// happened. Returns when it is recorded, or after six seconds with a message in the log.
-    pub async fn record(&self, act: Act, actor: &str) {
+    pub async fn record(&self, act: AuditAction, actor: &str) {
         let _logged = self.enact(act, actor).await;
     }
 
@@ -162,7 +162,7 @@ impl Coordinator {
     ///
     /// # Errors
     /// Why the leader did not confirm it. It may still have taken effect.
-    pub async fn enact(&self, act: Act, actor: &str) -> Result<(), String> {
+    pub async fn enact(&self, act: AuditAction, actor: &str) -> Result<(), String> {
         self.inner.consensus.record(act, actor).await
     }
 

@@ -6,8 +6,8 @@ use aureole_api::{Problem, codes, rest};
 use aureole_ledger::commands;
 use aureole_ledger::limits::{LABEL_BYTES_MAX, WEIGHT_MAX};
 use aureole_ledger::{
-    Act, AuditEntry, KeyRecord, Millis, Naming, Quotas, Role, State, TenantId, TenantRecord,
-    Visibility,
+    AuditAction, AuditEntry, KeyRecord, Millis, Naming, Quotas, Role, State, TenantId,
+    TenantRecord, Visibility,
 };
 use aureole_verbs::{
     Authenticate, Caller, CreateApiKey, CreatedKey, Credential, Gateway, GetApiKey, GetMe,
@@ -406,7 +406,7 @@ pub(super) fn key_view(key: &KeyRecord) -> rest::Key {
 /// Converts an entry of the audit trail into the API's form.
 pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
     let (subject, detail) = match &entry.act {
-        Act::TenantPut {
+        AuditAction::TenantPut {
             weight,
             quotas,
             suspended,
@@ -414,8 +414,8 @@ pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
             None,
             format!("weight {weight}, suspended {suspended}, {}", words(quotas)),
         ),
-        Act::TenantChanged { before, after } => (None, changes(before, after)),
-        Act::KeyCreated {
+        AuditAction::TenantChanged { before, after } => (None, changes(before, after)),
+        AuditAction::KeyCreated {
             key,
             role,
             expires_at,
@@ -424,8 +424,8 @@ pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
             let end = end.map_or("no expiry".to_owned(), |end| format!("until {end}"));
             (Some(key.to_string()), format!("{role}, {end}"))
         }
-        Act::KeyRevoked { key } => (Some(key.to_string()), "revoked".to_owned()),
-        Act::PluginShared {
+        AuditAction::KeyRevoked { key } => (Some(key.to_string()), "revoked".to_owned()),
+        AuditAction::PluginShared {
             component,
             visibility,
         } => {
@@ -439,7 +439,7 @@ pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
             };
             (Some(component.to_string()), with)
         }
-        Act::PluginConfigured {
+        AuditAction::PluginConfigured {
             component,
             settings,
         } => {
@@ -452,21 +452,35 @@ pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
             let detail = format!("naming {naming}, declared {declared}, use only {use_only}");
             (Some(component.to_string()), detail)
         }
-        Act::PluginRetired { component } => (Some(component.to_string()), "retired".to_owned()),
-        Act::VerifyingKeyRevoked { key } => (Some(key.to_string()), "revoked".to_owned()),
-        Act::WorkerTrusted { worker } => (Some(worker.to_string()), "trusted again".to_owned()),
-        Act::MemberAdded { member, address } => (Some(member.to_string()), format!("at {address}")),
-        Act::MemberRemoved { member } => (Some(member.to_string()), "removed".to_owned()),
-        Act::LeaderMoved { member } => (Some(member.to_string()), "made the leader".to_owned()),
-        Act::CertificateSigned { name } => (Some(name.clone()), "for a join token".to_owned()),
-        Act::CertificateRevoked { what, name } => {
+        AuditAction::PluginRetired { component } => {
+            (Some(component.to_string()), "retired".to_owned())
+        }
+        AuditAction::VerifyingKeyRevoked { key } => (Some(key.to_string()), "revoked".to_owned()),
+        AuditAction::WorkerTrusted { worker } => {
+            (Some(worker.to_string()), "trusted again".to_owned())
+        }
+        AuditAction::MemberAdded { member, address } => {
+            (Some(member.to_string()), format!("at {address}"))
+        }
+        AuditAction::MemberRemoved { member } => (Some(member.to_string()), "removed".to_owned()),
+        AuditAction::LeaderMoved { member } => {
+            (Some(member.to_string()), "made the leader".to_owned())
+        }
+        AuditAction::CertificateSigned { name } => {
+            (Some(name.clone()), "for a join token".to_owned())
+        }
+        AuditAction::CertificateRevoked { what, name } => {
             let detail = format!("revoked {name}");
             (Some(what.to_string()), detail.trim_end().to_owned())
         }
-        Act::TaskErased { task } => (Some(task.to_string()), "erased".to_owned()),
-        Act::WebhookCreated { webhook } => (Some(webhook.to_string()), "created".to_owned()),
-        Act::WebhookDeleted { webhook } => (Some(webhook.to_string()), "deleted".to_owned()),
-        Act::WebhookChanged { webhook, change } => {
+        AuditAction::TaskErased { task } => (Some(task.to_string()), "erased".to_owned()),
+        AuditAction::WebhookCreated { webhook } => {
+            (Some(webhook.to_string()), "created".to_owned())
+        }
+        AuditAction::WebhookDeleted { webhook } => {
+            (Some(webhook.to_string()), "deleted".to_owned())
+        }
+        AuditAction::WebhookChanged { webhook, change } => {
             let detail = match change {
                 aureole_ledger::WebhookChange::Disable => "disabled",
                 aureole_ledger::WebhookChange::Enable => "enabled",
@@ -474,9 +488,11 @@ pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
             };
             (Some(webhook.to_string()), detail.to_owned())
         }
-        Act::RestoreFinished { .. } => (None, "released the held credentials".to_owned()),
-        Act::TenantSuspended { tenant } => (Some(tenant.to_string()), "suspended".to_owned()),
-        Act::BlobsCollected {
+        AuditAction::RestoreFinished { .. } => (None, "released the held credentials".to_owned()),
+        AuditAction::TenantSuspended { tenant } => {
+            (Some(tenant.to_string()), "suspended".to_owned())
+        }
+        AuditAction::BlobsCollected {
             blobs,
             bytes,
             failed,
@@ -488,7 +504,7 @@ pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
             };
             (None, removed + &failed)
         }
-        Act::ArchiveAccepted { mark } => {
+        AuditAction::ArchiveAccepted { mark } => {
             let detail = match mark {
                 Some(_) => "history is now kept in this archive",
                 None => "history is no longer kept in an archive",

@@ -189,7 +189,7 @@ pub(crate) fn admit_act(state: &State, command: &Command) -> Result<(), Problem>
         Command::Audited(audited) => !matches!(audited.change, AuditedChange::DeleteWebhook(_)),
         _ => false,
     };
-    if !is_limited || state.unarchived_acts().count() < AUDIT_WAITING_MAX / 2 {
+    if !is_limited || state.unarchived_entries().count() < AUDIT_WAITING_MAX / 2 {
         return Ok(());
     }
     let detail = format!(
@@ -203,8 +203,8 @@ pub(crate) fn admit_act(state: &State, command: &Command) -> Result<(), Problem>
 mod tests {
     //! When a tenant's audited changes are refused.
 
-    use aureole_ledger::commands::{ArchiveActs, RecordAct, SharePlugin};
-    use aureole_ledger::{Act, Digest, TenantId};
+    use aureole_ledger::commands::{ArchiveEntries, RecordAction, SharePlugin};
+    use aureole_ledger::{AuditAction, Digest, TenantId};
 
     use super::*;
 
@@ -224,16 +224,16 @@ mod tests {
             at += 1;
             assert!(at < AUDIT_WAITING_MAX as u64, "no change was refused");
             let (blobs, bytes, failed) = (0, 0, 0);
-            let act = Act::BlobsCollected {
+            let act = AuditAction::BlobsCollected {
                 blobs,
                 bytes,
                 failed,
             };
             let actor = "operator".to_owned();
-            let _ = state.apply(&RecordAct { act, actor, at }.into());
+            let _ = state.apply(&RecordAction { act, actor, at }.into());
         }
         assert!(admit_act(&state, &share(Visibility::Private)).is_ok());
-        let _ = state.apply(&ArchiveActs { through: at }.into());
+        let _ = state.apply(&ArchiveEntries { through: at }.into());
         assert!(admit_act(&state, &share(Visibility::Public)).is_ok());
     }
 }

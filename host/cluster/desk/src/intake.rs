@@ -87,7 +87,7 @@ impl Incoming {
         match self {
             Self::Component { component, .. } => state.plugin(component).is_some_and(|plugin| {
                 let counted = matches!(plugin.state, PluginState::Inspecting | PluginState::Ready);
-                counted && plugin.holders.contains_key(tenant)
+                counted && plugin.owners.contains_key(tenant)
             }),
             Self::Params { circuit, .. } => state
                 .circuit(circuit)

@@ -86,7 +86,7 @@ impl Handle<RetirePlugin> for Desk {
         let current = self.perform(caller, GetPlugin::now(plugin.clone()));
         let _guard = self.lock_for_change(&only_if, current).await?;
         let mut record = self.plugin_record(caller, &plugin)?;
-        let held = record.holders.contains_key(&caller.tenant);
+        let held = record.owners.contains_key(&caller.tenant);
         if !held && caller.role != Role::Admin {
             return Err(not_yours(&plugin));
         }
@@ -105,7 +105,7 @@ impl Handle<RetirePlugin> for Desk {
         record = self
             .plugin_record(caller, &rest::PluginRef::Digest(*component.as_bytes()))
             .unwrap_or(record);
-        if !record.holders.contains_key(&caller.tenant) && held {
+        if !record.owners.contains_key(&caller.tenant) && held {
             // Other tenants still hold the plugin, but for this caller it is retired.
             record.state = PluginState::Retired { at: now };
         }
@@ -169,7 +169,7 @@ impl Handle<PutPlugin> for Desk {
         let (digest, content) = blocking(move || (Digest::of(&content), content)).await?;
         let (known, new) = self.coordinator.read(|state| {
             let plugin = state.plugin(&digest);
-            let held = plugin.is_some_and(|plugin| plugin.holders.contains_key(&caller.tenant));
+            let held = plugin.is_some_and(|plugin| plugin.owners.contains_key(&caller.tenant));
             (plugin.is_some(), !held)
         });
         let signer = self.signers.admit(&digest, signature.as_ref())?;

@@ -119,7 +119,7 @@ impl Desk {
         plugin: &rest::PluginRef,
     ) -> Result<PluginRecord, Problem> {
         let record = self.plugin_record(caller, plugin)?;
-        match record.holders.contains_key(&caller.tenant) {
+        match record.owners.contains_key(&caller.tenant) {
             true => Ok(record),
             false => Err(not_yours(plugin)),
         }

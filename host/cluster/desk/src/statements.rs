@@ -126,7 +126,7 @@ impl Desk {
                     let plugin = state.plugin(&it.plugin);
                     let is_public = plugin.is_some_and(|plugin| plugin.is_public());
                     let is_own =
-                        plugin.is_some_and(|plugin| plugin.holders.contains_key(&caller.tenant));
+                        plugin.is_some_and(|plugin| plugin.owners.contains_key(&caller.tenant));
                     (!is_public && !is_own, it.id, it.params)
                 })
                 .collect()

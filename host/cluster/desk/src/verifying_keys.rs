@@ -205,7 +205,7 @@ fn revoked(state: &State, key: &Digest) -> Option<rest::Revocation> {
     state.revocation(key).map(revocation_view)
 }
 
-fn revocation_view(revocation: &aureole_ledger::Revocation) -> rest::Revocation {
+fn revocation_view(revocation: &aureole_ledger::VerifyingKeyRevocation) -> rest::Revocation {
     rest::Revocation {
         key_digest: revocation.key.to_string(),
         reason: revocation.reason.clone(),

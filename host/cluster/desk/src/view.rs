@@ -372,7 +372,7 @@ fn public_input_names(description: &Value) -> Vec<rest::PublicInputName> {
 
 /// Returns how a tenant shares its own plugin. `None` if the plugin is another tenant's.
 fn sharing(record: &PluginRecord, tenant: &TenantId) -> Option<rest::Sharing> {
-    Some(match record.holders.get(tenant)? {
+    Some(match record.owners.get(tenant)? {
         Visibility::Private => rest::Sharing::Private,
         Visibility::Public => rest::Sharing::Public,
         Visibility::Shared(with) => rest::Sharing::Shared {

@@ -14,7 +14,7 @@ use crate::{
 /// One act.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditEntry {
-    /// The act's position in the trail, from 1, without gaps.
+    /// The act's position in the audit log, from 1, without gaps.
     pub number: u64,
     /// When the act was done.
     pub at: Millis,
@@ -23,12 +23,12 @@ pub struct AuditEntry {
     /// The affected tenant.
     pub tenant: TenantId,
     /// The act and its details.
-    pub act: Act,
+    pub act: AuditAction,
 }
 
 /// An administrative act. Variants are only ever appended, because the encoding is positional.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Act {
+pub enum AuditAction {
     /// A tenant was made. Below level 17 this also stands for a change.
     TenantPut {
         /// The tenant's new weight.
@@ -130,7 +130,7 @@ pub enum Act {
         /// This covers every restore up to this time.
         through: Millis,
     },
-    /// Repeats a suspension after a restore. The trail gets a [`Self::TenantChanged`] for it.
+    /// Repeats a suspension after a restore. The audit log gets a [`Self::TenantChanged`] for it.
     TenantSuspended {
         /// The tenant.
         tenant: TenantId,
@@ -168,7 +168,7 @@ pub enum Act {
 
 /// The newest acts, up to the ledger's limit, and the acts that are not archived yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct AuditTrail {
+pub(crate) struct AuditLog {
     /// The number of acts so far.
     count: u64,
     /// The newest acts, oldest first.
@@ -177,10 +177,10 @@ pub(crate) struct AuditTrail {
     archived: u64,
 }
 
-// === impl AuditTrail ===
+// === impl AuditLog ===
 
-impl AuditTrail {
-    pub(crate) fn add(&mut self, at: Millis, actor: &str, tenant: TenantId, act: Act) {
+impl AuditLog {
+    pub(crate) fn add(&mut self, at: Millis, actor: &str, tenant: TenantId, act: AuditAction) {
         self.count += 1;
         self.kept.push_back(AuditEntry {
             number: self.count,
@@ -193,7 +193,7 @@ impl AuditTrail {
     }
 
     /// Says whether an act is among the kept entries.
-    pub(crate) fn has(&self, at: Millis, actor: &str, act: &Act) -> bool {
+    pub(crate) fn has(&self, at: Millis, actor: &str, act: &AuditAction) -> bool {
         let mut newest = self.newest();
         newest.any(|entry| entry.at == at && entry.actor == actor && entry.act == *act)
     }
@@ -233,9 +233,9 @@ impl AuditTrail {
     }
 }
 
-// === impl Act ===
+// === impl AuditAction ===
 
-impl Act {
+impl AuditAction {
     /// Returns the act's name.
     pub const fn name(&self) -> &'static str {
         match self {

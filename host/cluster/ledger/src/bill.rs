@@ -9,7 +9,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::{BILL_DAYS_MAX, BILL_ROWS_MAX};
-use crate::state::Shared;
+use crate::state::CopyOnWrite;
 use crate::{Digest, Millis, Stage, State, TaskId, TaskKind, TaskPhase, TenantId};
 
 /// The level from which ended tasks are counted.
@@ -56,7 +56,7 @@ pub struct GpuTotals {
 }
 
 /// The sums of each day that [`Bills`] has.
-pub(crate) type GpuDays = BTreeMap<u64, Shared<BTreeMap<BillKey, GpuTotals>>>;
+pub(crate) type GpuDays = BTreeMap<u64, CopyOnWrite<BTreeMap<BillKey, GpuTotals>>>;
 
 /// The replicated part.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,7 +64,7 @@ pub(crate) struct Bills {
     /// Every task that ended after this time is counted.
     pub(crate) since: Millis,
     /// The sums of each day, numbered from the Unix epoch.
-    days: BTreeMap<u64, Shared<BTreeMap<BillKey, BillTotals>>>,
+    days: BTreeMap<u64, CopyOnWrite<BTreeMap<BillKey, BillTotals>>>,
     /// The processor time of ended tasks, until they are forgotten.
     pub(crate) tasks: BTreeMap<TaskId, u64>,
 }
@@ -72,8 +72,8 @@ pub(crate) struct Bills {
 /// The rows of some days.
 #[derive(Debug)]
 pub struct BilledDays {
-    all: Vec<Shared<BTreeMap<BillKey, BillTotals>>>,
-    gpu: Vec<Shared<BTreeMap<BillKey, GpuTotals>>>,
+    all: Vec<CopyOnWrite<BTreeMap<BillKey, BillTotals>>>,
+    gpu: Vec<CopyOnWrite<BTreeMap<BillKey, GpuTotals>>>,
 }
 
 // === impl BilledDays ===

@@ -64,7 +64,7 @@ pub(crate) struct WorkerCertificates {
 pub struct RevocationList {
     /// An entry is never removed.
     pub(crate) revoked: BTreeSet<Revoked>,
-    /// When a token got a certificate of each name, as the trail said when the cluster reached this level.
+    /// When a token got a certificate of each name, as the audit log said when the cluster reached this level.
     pub(crate) early_tokens: BTreeMap<String, Vec<(Millis, TokenId)>>,
 }
 

@@ -17,24 +17,24 @@ mod ceremony;
 mod certificates;
 mod charges;
 mod circuits;
-mod claims;
 mod cluster;
 mod endings;
 mod erasures;
+mod evictions;
+mod fair_shares;
 mod halo2_keys;
-mod holders;
 mod log;
+mod markers;
 mod measured;
+mod member_certificates;
 mod offers;
 mod plugins;
 mod quotas;
 mod restores;
+mod retired_plugins;
 mod revoked_names;
-mod room;
 mod settings;
-mod shares;
 mod sharing;
-mod spares;
 mod tasks;
 mod tenants;
 mod trust;
@@ -50,24 +50,24 @@ pub use self::audited::{Audited, AuditedChange};
 pub use self::ceremony::{KeepCeremony, KeepParams};
 pub use self::certificates::NoteWorker;
 pub use self::circuits::{RegisterCircuit, RegisterWeighed};
-pub use self::claims::{RecordClaim, SharedService};
-pub use self::cluster::{ArchiveActs, MarkArchive, RaiseLevel, RecordAct};
+pub use self::cluster::{ArchiveEntries, MarkArchive, RaiseLevel, RecordAction};
 pub use self::endings::{
     ExpireLease, ExpireTask, Expiry, FailAttempt, LoseLease, OutgrowWorker, RefuseTask,
 };
 pub use self::erasures::{EraseTask, ForgetErased};
+pub use self::evictions::{RecordCircuitSize, UseCircuit};
+pub use self::fair_shares::SetWeight;
 pub use self::halo2_keys::NoteHalo2Key;
-pub use self::holders::{DismissMember, NoteMember, NoteReplaced};
 pub use self::log::NoteAnonymous;
+pub use self::markers::{RecordMarker, SharedService};
 pub use self::measured::{CompleteMeasured, FailMeasured};
+pub use self::member_certificates::{DismissMember, NoteMember, NoteReplaced};
 pub use self::offers::OfferKey;
 pub use self::plugins::{RegisterPlugin, SignPlugin};
 pub use self::restores::{BranchLog, LogBranch};
-pub use self::room::{ReleaseCandidate, ReleaseCircuits, ReleasePage};
+pub use self::retired_plugins::{ReleaseCandidate, ReleaseCircuits, ReleasePage};
 pub use self::settings::ConfigurePlugin;
-pub use self::shares::SetWeight;
 pub use self::sharing::{RetirePlugin, SharePlugin};
-pub use self::spares::{UseCircuit, WeighCircuit};
 pub use self::tasks::{
     CancelTask, ForgetTasks, Idempotency, ReserveWorker, SubmitAs, SubmitLabelled, SubmitTask,
     Submitter,
@@ -124,7 +124,7 @@ macro_rules! commands {
                     $($(Self::$name(_) => $level,)*)*
                 };
                 match self {
-                    Self::RecordAct(record) => record.act.level(),
+                    Self::RecordAction(record) => record.act.level(),
                     _ => came_with,
                 }
             }
@@ -170,14 +170,14 @@ commands! {
         DeleteWebhook,
         SettleDelivery at now,
         ReplayDelivery at now,
-        ArchiveActs,
+        ArchiveEntries,
         OutgrowWorker at now,
         RefuseTask at now,
         ForgetTasks at now,
         PublishVerifyingKey at now,
         RevokeVerifyingKey at now,
         TrustWorker at now,
-        RecordAct,
+        RecordAction,
     ]
     level 1: [
         MarkArchive,
@@ -201,11 +201,11 @@ commands! {
         FailMeasured at fail.now,
     ]
     level 8: [
-        RecordClaim,
+        RecordMarker,
     ]
     level 9: [
         RegisterWeighed at register.now,
-        WeighCircuit at now,
+        RecordCircuitSize at now,
     ]
     level 10: [
         ConfigurePlugin at now,

@@ -29,7 +29,7 @@ pub(crate) struct Removal {
 
 /// The replicated facts about members' certificates and about renewals by hand.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Holders {
+pub(crate) struct MemberCertificates {
     /// The certificates that each member has shown.
     pub(crate) members: BTreeMap<Seat, BTreeSet<CertificateId>>,
     pub(crate) removals: BTreeMap<CertificateId, Removal>,
@@ -98,19 +98,19 @@ impl State {
     pub fn denylist(&self) -> Denylist {
         Denylist {
             revocations: self.revocation_list().clone(),
-            removals: self.facts().holders.removals.clone(),
+            removals: self.facts().member_certificates.removals.clone(),
         }
     }
 
     /// As [`Denylist::is_removed`], without a copy of the list.
     pub fn is_removed(&self, certificate: CertificateId) -> bool {
-        let removal = self.facts().holders.removals.get(&certificate);
+        let removal = self.facts().member_certificates.removals.get(&certificate);
         removal.is_some_and(|it| it.holds)
     }
 
     /// Returns the certificates of the members that were removed, and not added again.
     pub fn removed_certificates(&self) -> impl Iterator<Item = CertificateId> {
-        let removals = self.facts().holders.removals.iter();
+        let removals = self.facts().member_certificates.removals.iter();
         removals.filter_map(|(certificate, removal)| removal.holds.then_some(*certificate))
     }
 
@@ -118,7 +118,7 @@ impl State {
     pub fn denylist_after<'a>(&self, commands: impl Iterator<Item = &'a Command>) -> Denylist {
         let mut later = self.clone();
         for command in commands {
-            if let Command::RecordAct(_)
+            if let Command::RecordAction(_)
             | Command::RaiseLevel(_)
             | Command::NoteMember(_)
             | Command::NoteReplaced(_)
@@ -132,12 +132,12 @@ impl State {
 
     /// Returns the certificates that each member has shown, until the member is dismissed.
     pub const fn member_certificates(&self) -> &BTreeMap<Seat, BTreeSet<CertificateId>> {
-        &self.facts().holders.members
+        &self.facts().member_certificates.members
     }
 
     /// Returns the certificates that this one has replaced, if a leader has seen it.
     pub fn replaced_by(&self, certificate: CertificateId) -> &[CertificateId] {
-        let replaced = self.facts().holders.replaced.get(&certificate);
+        let replaced = self.facts().member_certificates.replaced.get(&certificate);
         replaced.map_or(&[], Vec::as_slice)
     }
 }

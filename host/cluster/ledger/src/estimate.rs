@@ -213,9 +213,9 @@ impl State {
 
     /// Returns the nanoseconds that a unit of `CircuitFacts::work` is expected to take on one thread.
     pub fn unit_nanos(&self) -> u64 {
-        match self.pace().proofs {
+        match self.proving_speed().proofs {
             0 => WORK_UNIT_NANOS,
-            _ => self.pace().unit_nanos,
+            _ => self.proving_speed().unit_nanos,
         }
     }
 
@@ -295,7 +295,7 @@ impl State {
         let record = self.circuit(circuit);
         let measured = record.map(|record| record.measured).unwrap_or_default();
         let work = self.provable_circuit(circuit).map_or(0, |(_, it)| it.work);
-        let pace = self.pace();
+        let pace = self.proving_speed();
         let (prove, basis) = match (measured.proofs, work) {
             (0, 0) => (PROOF_WORK_US, Basis::Assumed),
             (0, work) => {

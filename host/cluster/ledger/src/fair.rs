@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::state::{Lane, QueueKey, TenantQueue};
-use crate::{Millis, Share, State, TenantId};
+use crate::{FairShare, Millis, State, TenantId};
 
 /// A task that is due for a worker.
 #[derive(Clone, Copy, Debug)]
@@ -22,7 +22,7 @@ struct Cursor<'a> {
     /// The first task of each lane, tasks that moved up after another was taken, and tasks whose
     /// back-off is over. The last kind (`true`) has no successors.
     open: BTreeSet<(QueueKey, Lane, bool)>,
-    share: Share,
+    share: FairShare,
     running: u64,
 }
 

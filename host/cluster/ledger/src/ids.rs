@@ -119,7 +119,7 @@ fixed_bytes! {
 // === impl TokenId ===
 
 impl TokenId {
-    /// What stands before a token's id in the trail.
+    /// What stands before a token's id in the audit log.
     pub const ACTOR: &str = "join-token:";
 }
 

@@ -4,7 +4,7 @@
 //! version supports commands up to a level, and the cluster has the lowest level of its members
 //! when it was last raised. Commands above the cluster's level are never proposed.
 
-use crate::{Act, ArchiveMark, PluginSettings, REVOCATION_LEVEL, State};
+use crate::{ArchiveMark, AuditAction, PluginSettings, REVOCATION_LEVEL, State};
 
 /// The level of this build. It rises with a release that adds a command, an act or another variant
 /// inside a command, or a field of the state, or that changes what a command does. The first
@@ -26,7 +26,7 @@ pub const AUDITED_LEVEL: u32 = 15;
 /// The level from which a task and the bill say which proofs a GPU has made.
 pub const GPU_LEVEL: u32 = 16;
 
-/// The level from which the audit trail says which of a tenant's settings changed.
+/// The level from which the audit log says which of a tenant's settings changed.
 pub(crate) const CHANGES_LEVEL: u32 = 17;
 
 // === impl ArchiveMark ===
@@ -36,9 +36,9 @@ impl ArchiveMark {
     pub const LEVEL: u32 = 1;
 }
 
-// === impl Act ===
+// === impl AuditAction ===
 
-impl Act {
+impl AuditAction {
     /// Returns the level that introduced the act.
     pub const fn level(&self) -> u32 {
         match self {

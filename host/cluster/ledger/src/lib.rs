@@ -43,7 +43,7 @@ mod worker;
 
 pub use access::Role;
 pub use archive::ArchiveMark;
-pub use audit::{Act, AuditEntry};
+pub use audit::{AuditAction, AuditEntry};
 pub use aureole_receipts::Salt;
 pub use backlog::{Backlog, QueueDepth};
 pub use bill::{BILL_LEVEL, BillKey, BillTotals, BilledDays, DAY_MS, GpuTotals};
@@ -70,7 +70,7 @@ pub use outcome::{LogLeaf, Outcome, Refusal};
 pub use plan::{PlanOptions, plan, plan_with_parked};
 pub use plugin::{PluginFacts, PluginRecord, PluginState, Visibility, compare_versions};
 pub use problem::{Problem, codes};
-pub use published::{Revocation, VerifyingKeyName, VerifyingKeyVersion};
+pub use published::{VerifyingKeyName, VerifyingKeyRevocation, VerifyingKeyVersion};
 pub use quota::{CORE_WINDOW_MS, Holdings, PendingUploads, QuotaItem, Quotas, Usage};
 pub use settings::{Naming, PluginSettings, compare_defaults};
 pub use state::{CeremonyParams, NAME_OWNERS_LEVEL, State, Submitted, TaskEntry};
@@ -79,7 +79,7 @@ pub use task::{
     Accepted, Attempt, Lease, Priority, Reservation, Stage, TaskKind, TaskPhase, TaskRecord,
     TaskState, Timings,
 };
-pub use tenant::{Share, TenantId, TenantRecord};
+pub use tenant::{FairShare, TenantId, TenantRecord};
 pub use trust::TrustRecord;
 pub use webhook::{
     Delivery, DeliveryState, EventKind, EventSet, Failure, PendingEvent, Settlement, WebhookChange,

@@ -113,7 +113,7 @@ pub const PUBLISHED_NAMES_MAX: usize = 20_000;
 /// Signers of a plugin besides its first: years of rotated keys. A further one replaces the oldest.
 pub const LATER_SIGNERS_MAX: usize = 8;
 
-/// How often a spare circuit's use is recorded at most, because each record is a write to the log.
+/// How often an evictable circuit's use is recorded at most, because each record is a write to the log.
 pub const USE_INTERVAL_MS: u64 = 1_000;
 
 /// Circuits known at a time. A record has under half a KiB.
@@ -123,12 +123,12 @@ pub const CIRCUITS_MAX: u64 = 100_000;
 /// hundred circuits for each of a hundred plugins.
 pub const CIRCUITS_OF_TENANT_MAX: u64 = CIRCUITS_MAX / 10;
 
-/// Bytes of the parameters of one tenant's spare circuits: three hundred of the largest. Parameters
+/// Bytes of the parameters of one tenant's evictable circuits: three hundred of the largest. Parameters
 /// have their own limit, because sending them takes no work.
-pub const SPARE_PARAMS_BYTES_MAX: u64 = 256 << 20;
+pub const EVICTABLE_PARAMS_BYTES_MAX: u64 = 256 << 20;
 
-/// All bytes of one tenant's spare circuits: two of the largest circuits.
-pub const SPARE_BYTES_MAX: u64 = 4 << 30;
+/// All bytes of one tenant's evictable circuits: two of the largest circuits.
+pub const EVICTABLE_BYTES_MAX: u64 = 4 << 30;
 
 /// The rate at which one tenant's circuits may be forgotten. Their blobs stay for two hours at most,
 /// so they take under 2 GiB. The largest parameters wait under four seconds for their room.
@@ -398,7 +398,7 @@ pub const NOTED_WORKERS_MAX: usize = 4_096;
 /// Certificates that are remembered for one worker's name. An operator replaces about one a year.
 pub const CERTIFICATES_OF_WORKER_MAX: usize = 4;
 
-/// How far the trail's time of a signature may be from the certificate's own, which another clock gave.
+/// How far the audit log's time of a signature may be from the certificate's own, which another clock gave.
 pub const SIGNING_SKEW_MS: u64 = 3_600_000;
 
 /// From so many slots on, a worker keeps one for short tasks even if it has a core for each. That idles at most 3% of it.

@@ -120,12 +120,12 @@ pub enum Outcome {
     KeyRevoked,
     /// The plugin's sharing was changed.
     PluginShared,
-    /// The ledger recorded how much of the trail is archived.
-    ActsArchived,
+    /// The ledger recorded how much of the audit log is archived.
+    EntriesArchived,
     /// The task failed: no worker has the memory for it.
     TaskRefused,
-    /// The act is on the trail, by this command or by the same one before.
-    ActRecorded,
+    /// The act is in the audit log, by this command or by the same one before.
+    ActionRecorded,
     /// An archive's counter was reported to the ledger.
     ArchiveMarked {
         /// Whether this is the cluster's archive. The mark of any other archive is ignored.
@@ -139,10 +139,10 @@ pub enum Outcome {
     ParamsKept,
     /// The log of proofs has a new key and origin.
     LogBranched,
-    /// The claim may be written to its service.
-    ClaimRecorded,
+    /// The ownership marker may be written to its service.
+    MarkerRecorded,
     /// The circuit's size is recorded.
-    CircuitWeighed,
+    CircuitSizeRecorded,
     /// The plugin has the requested settings.
     PluginConfigured,
     /// The circuit's use is recorded.

@@ -26,7 +26,7 @@ pub struct PluginRecord {
     /// The first publisher that signed the component.
     pub signer: Option<Signer>,
     /// The owners: tenants that uploaded the component, each with its own sharing. Never empty.
-    pub holders: BTreeMap<TenantId, Visibility>,
+    pub owners: BTreeMap<TenantId, Visibility>,
 }
 
 /// Which other tenants may use a plugin.
@@ -90,7 +90,7 @@ impl Visibility {
 impl PluginRecord {
     /// Says whether a tenant may know of the plugin and use it.
     pub fn is_visible_to(&self, tenant: &TenantId) -> bool {
-        self.holders.contains_key(tenant) || self.sharers(tenant).next().is_some()
+        self.owners.contains_key(tenant) || self.sharers(tenant).next().is_some()
     }
 
     /// Returns the owners that share the plugin with a tenant.
@@ -98,8 +98,8 @@ impl PluginRecord {
         &'a self,
         tenant: &'a TenantId,
     ) -> impl Iterator<Item = &'a TenantId> {
-        let holders = self.holders.iter();
-        holders.filter_map(move |(holder, shared)| shared.includes(tenant).then_some(holder))
+        let owners = self.owners.iter();
+        owners.filter_map(move |(holder, shared)| shared.includes(tenant).then_some(holder))
     }
 
     /// Says whether the plugin is retired.
@@ -118,7 +118,7 @@ impl PluginRecord {
 
     /// Says whether any owner has made the plugin public.
     pub fn is_public(&self) -> bool {
-        self.holders
+        self.owners
             .values()
             .any(|shown| *shown == Visibility::Public)
     }

@@ -31,7 +31,7 @@ pub struct VerifyingKeyVersion {
 
 /// The record of a revoked verifying key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Revocation {
+pub struct VerifyingKeyRevocation {
     /// Identity of the key.
     pub key: Digest,
     /// The human-readable reason.

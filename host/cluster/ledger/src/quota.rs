@@ -38,10 +38,10 @@ pub enum QuotaItem {
     Circuits,
     /// Names of verifying keys: `VERIFYING_KEY_NAMES_OF_TENANT_MAX` for every tenant.
     VerifyingKeys,
-    /// Parameters of spare circuits: `SPARE_PARAMS_BYTES_MAX` for every tenant.
-    SpareParams,
-    /// All blobs of spare circuits: `SPARE_BYTES_MAX` for every tenant.
-    SpareBytes,
+    /// Parameters of evictable circuits: `EVICTABLE_PARAMS_BYTES_MAX` for every tenant.
+    EvictableParams,
+    /// All blobs of evictable circuits: `EVICTABLE_BYTES_MAX` for every tenant.
+    EvictableBytes,
 }
 
 /// A tenant's usage since it was created. Times are those that workers report, clamped.
@@ -110,7 +110,7 @@ impl QuotaItem {
             Self::CoreSeconds => "quota.core_seconds",
             Self::StoredBytes => "quota.stored_bytes",
             Self::Plugins => "quota.plugins",
-            Self::Circuits | Self::SpareParams | Self::SpareBytes => "quota.circuits",
+            Self::Circuits | Self::EvictableParams | Self::EvictableBytes => "quota.circuits",
             Self::VerifyingKeys => "quota.verifying_keys",
         }
     }
@@ -136,8 +136,8 @@ impl QuotaItem {
             Self::Plugins => "plugins",
             Self::Circuits => "circuits",
             Self::VerifyingKeys => "names of verifying keys",
-            Self::SpareParams => "bytes of parameters of circuits without a stored proof",
-            Self::SpareBytes => "bytes of circuits without a stored proof",
+            Self::EvictableParams => "bytes of parameters of circuits without a stored proof",
+            Self::EvictableBytes => "bytes of circuits without a stored proof",
         }
     }
 }

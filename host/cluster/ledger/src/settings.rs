@@ -62,7 +62,7 @@ impl State {
     /// Says whether a tenant owns a plugin, or an owner shares the code with it.
     pub fn may_download(&self, tenant: &TenantId, plugin: &PluginRecord) -> bool {
         let discloses = |owner| !self.plugin_settings(owner, &plugin.component).use_only;
-        plugin.holders.contains_key(tenant) || plugin.sharers(tenant).any(discloses)
+        plugin.owners.contains_key(tenant) || plugin.sharers(tenant).any(discloses)
     }
 
     /// Returns each version of one name with the naming that holds for a tenant.
@@ -75,7 +75,7 @@ impl State {
         tenant: &TenantId,
         versions: &[&'a PluginRecord],
     ) -> Vec<(Naming, &'a PluginRecord)> {
-        let are_own = versions.iter().any(|it| it.holders.contains_key(tenant));
+        let are_own = versions.iter().any(|it| it.owners.contains_key(tenant));
         let are_public = versions.iter().any(|it| it.is_public());
         let naming = |plugin: &PluginRecord| {
             let of = |owner: &TenantId| self.plugin_settings(owner, &plugin.component).naming;
@@ -85,7 +85,7 @@ impl State {
             let facts = plugin.facts.as_ref();
             let owners = facts.and_then(|facts| self.name_owners(tenant, &facts.name));
             let deciding = plugin.sharers(tenant).filter(|owner| match are_public {
-                true => plugin.holders.get(*owner) == Some(&Visibility::Public),
+                true => plugin.owners.get(*owner) == Some(&Visibility::Public),
                 false => owners.is_none_or(|owners| owners.contains(*owner)),
             });
             deciding.map(of).max().unwrap_or_default()

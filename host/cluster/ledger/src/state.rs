@@ -6,7 +6,9 @@
 
 mod catalogue;
 mod ceremonies;
+mod copy_on_write;
 mod depths;
+mod evictable;
 mod index;
 mod key_names;
 mod labelled;
@@ -15,8 +17,6 @@ mod name_owners;
 mod outbox;
 mod queue;
 mod readers;
-mod shared;
-mod spares;
 mod spent;
 mod tenants;
 
@@ -27,6 +27,9 @@ use serde::{Deserialize, Serialize};
 
 use self::catalogue::Catalogue;
 pub use self::ceremonies::CeremonyParams;
+pub(crate) use self::copy_on_write::CopyOnWrite;
+pub(crate) use self::evictable::{Evictable, TenantEvictables};
+use self::evictable::{EvictableFacts, EvictableIndex};
 use self::index::Index;
 pub(crate) use self::index::LeasedResources;
 pub(crate) use self::key_names::KeyNames;
@@ -37,21 +40,18 @@ pub use self::name_owners::NAME_OWNERS_LEVEL;
 pub(crate) use self::outbox::OutboxFacts;
 use self::outbox::OutboxIndex;
 pub(crate) use self::queue::{Lane, QueueKey, TenantQueue};
-pub(crate) use self::shared::Shared;
-pub(crate) use self::spares::{Spare, TenantSpares};
-use self::spares::{SpareFacts, SpareIndex};
 use self::spent::SpentKeys;
 pub(crate) use self::tenants::Names;
-use crate::audit::AuditTrail;
+use crate::audit::AuditLog;
 use crate::bill::Bills;
 use crate::certificate::Certificates;
 use crate::commands::{LogBranch, OfferKey, SharedService};
-use crate::denylist::Holders;
+use crate::denylist::MemberCertificates;
 use crate::{
     ArchiveMark, AttemptRef, CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest, KeyId,
     KeyRecord, Label, Millis, PluginRecord, PluginSettings, Priority, ProvingSpeed, Reservation,
-    Revocation, Signer, TaskId, TaskKind, TaskPhase, TaskRecord, TenantId, TenantRecord,
-    TrustRecord, Usage, WebhookId, WebhookStatus, WorkerId,
+    Signer, TaskId, TaskKind, TaskPhase, TaskRecord, TenantId, TenantRecord, TrustRecord, Usage,
+    VerifyingKeyRevocation, WebhookId, WebhookStatus, WorkerId,
 };
 
 /// The replicated data. Fields are only ever appended, each with a level and with its empty value
@@ -66,7 +66,7 @@ pub(crate) struct Facts {
     /// Circuits by id.
     pub(crate) circuits: BTreeMap<CircuitId, CircuitRecord>,
     /// Tasks by id, finished ones until they are forgotten.
-    pub(crate) tasks: BTreeMap<TaskId, Shared<TaskRecord>>,
+    pub(crate) tasks: BTreeMap<TaskId, CopyOnWrite<TaskRecord>>,
     /// Task by idempotency key, as long as the task is known; then `spent` has the key.
     pub(crate) idempotency: BTreeMap<Digest, TaskId>,
     /// The virtual time at which the leases of each recently active tenant end.
@@ -74,7 +74,7 @@ pub(crate) struct Facts {
     /// Where the newest lease started in the tenants' virtual time; never goes back.
     pub(crate) virtual_time: u64,
     /// How fast proofs are made here.
-    pub(crate) pace: ProvingSpeed,
+    pub(crate) proving_speed: ProvingSpeed,
     /// The task that a worker is reserved for, while the task is queued.
     pub(crate) reservation: Option<Reservation>,
     /// The newest time of any accepted command; never goes back.
@@ -88,7 +88,7 @@ pub(crate) struct Facts {
     /// The usage of each tenant.
     pub(crate) usage: BTreeMap<TenantId, Usage>,
     /// The newest administrative acts.
-    pub(crate) trail: AuditTrail,
+    pub(crate) audit_log: AuditLog,
     /// The log of accepted proofs.
     pub(crate) tree: Tree,
     /// Names of builds that verified proofs, by their digests.
@@ -96,7 +96,7 @@ pub(crate) struct Facts {
     /// Published keys by name, separately for each tenant.
     pub(crate) verifying_keys: KeyNames,
     /// Revoked keys. An entry is never removed or replaced.
-    pub(crate) revocations: BTreeMap<Digest, Revocation>,
+    pub(crate) revocations: BTreeMap<Digest, VerifyingKeyRevocation>,
     /// The invalid proofs and quarantines of workers.
     pub(crate) distrust: BTreeMap<WorkerId, TrustRecord>,
     /// Webhooks and their pending events.
@@ -121,10 +121,10 @@ pub(crate) struct Facts {
     pub(crate) ceremonies: BTreeMap<String, BTreeMap<u32, Digest>>,
     /// What tenants can be billed for.
     pub(crate) bills: Bills,
-    /// The newest claims on each service, oldest first.
-    pub(crate) claims: BTreeMap<SharedService, Vec<u64>>,
+    /// The newest ownership markers on each service, oldest first.
+    pub(crate) ownership_markers: BTreeMap<SharedService, Vec<u64>>,
     /// The circuits that may be forgotten.
-    pub(crate) spares: SpareFacts,
+    pub(crate) evictables: EvictableFacts,
     /// How long running attempts were without a lease, until a new leader renewed it.
     pub(crate) lease_gaps: BTreeMap<AttemptRef, Millis>,
     /// Each tenant's settings of its plugins, where they differ from the defaults.
@@ -140,11 +140,11 @@ pub(crate) struct Facts {
     /// Restores up to this time hold no credentials any more.
     pub(crate) restores_finished: Millis,
     /// The certificates of members and of removed members, and those that renewals by hand have replaced.
-    pub(crate) holders: Holders,
+    pub(crate) member_certificates: MemberCertificates,
     /// The owners that shared names stand for.
     pub(crate) name_owners: name_owners::NameOwners,
     /// The labels of the tasks in `tasks` that have any.
-    pub(crate) labels: BTreeMap<TaskId, Shared<Vec<Label>>>,
+    pub(crate) labels: BTreeMap<TaskId, CopyOnWrite<Vec<Label>>>,
     /// When each task was erased, until the archive has the task in its erased form.
     pub(crate) erasures: BTreeMap<TaskId, Millis>,
     /// The credentials that made the tasks in `tasks`.
@@ -163,7 +163,7 @@ pub struct State {
     facts: Facts,
     index: Index,
     outbox: OutboxIndex,
-    spares: SpareIndex,
+    evictables: EvictableIndex,
     catalogue: Catalogue,
     labelled: LabelIndex,
 }
@@ -193,14 +193,14 @@ impl State {
             index.count_circuit(circuit);
         }
         let outbox = OutboxIndex::of(&facts.outbox);
-        let spares = SpareIndex::of(&facts);
+        let evictables = EvictableIndex::of(&facts);
         let catalogue = Catalogue::of(&facts);
         let labelled = LabelIndex::of(&facts);
         Self {
             facts,
             index,
             outbox,
-            spares,
+            evictables,
             catalogue,
             labelled,
         }
@@ -377,8 +377,8 @@ impl State {
     }
 
     /// Returns how fast proofs are made here.
-    pub const fn pace(&self) -> ProvingSpeed {
-        self.facts.pace
+    pub const fn proving_speed(&self) -> ProvingSpeed {
+        self.facts.proving_speed
     }
 
     /// Returns the memory that a task needs, as reported by a worker that was too small for it.
@@ -407,12 +407,12 @@ impl State {
     }
 
     /// Returns why and when a key was revoked, if it was.
-    pub fn revocation(&self, key: &Digest) -> Option<&Revocation> {
+    pub fn revocation(&self, key: &Digest) -> Option<&VerifyingKeyRevocation> {
         self.facts.revocations.get(key)
     }
 
     /// Returns every revocation, in the order of the keys.
-    pub fn revocations(&self) -> impl Iterator<Item = &Revocation> {
+    pub fn revocations(&self) -> impl Iterator<Item = &VerifyingKeyRevocation> {
         self.facts.revocations.values()
     }
 

@@ -18,7 +18,7 @@ pub struct TenantId(String);
 /// A tenant without a stored `finish` starts at the current virtual time. So the share of a tenant
 /// without debt may be dropped at any time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Share {
+pub struct FairShare {
     /// See [`TenantRecord::weight`].
     pub weight: u32,
     /// The virtual time at which the tenant's leases so far end.

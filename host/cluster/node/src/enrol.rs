@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use aureole_coordinator::Coordinator;
-use aureole_ledger::{Act, CertificateOrigin, REVOCATION_LEVEL, Revoked, TokenId};
+use aureole_ledger::{AuditAction, CertificateOrigin, REVOCATION_LEVEL, Revoked, TokenId};
 use aureole_protocol::internal::v1::enrol_client::EnrolClient;
 use aureole_protocol::internal::v1::enrol_server::{self, EnrolServer};
 use aureole_protocol::internal::v1::renewal_server::{self, RenewalServer};
@@ -147,7 +147,7 @@ impl enrol_server::Enrol for EnrolService {
         let actor = format!("{}{}", TokenId::ACTOR, token.id());
         // Record before replying, so that a caller that disconnects early gets no unrecorded
         // certificate.
-        let signed = Act::CertificateSigned { name };
+        let signed = AuditAction::CertificateSigned { name };
         signer.coordinator.record(signed, &actor).await;
         Ok(Response::new(SignReply { certificate }))
     }

@@ -11,7 +11,7 @@ use aureole_coordinator::blobs::{
 };
 use aureole_coordinator::{Coordinator, Requester};
 use aureole_ledger::commands::SharedService;
-use aureole_ledger::{Act, ArchiveMark, State};
+use aureole_ledger::{ArchiveMark, AuditAction, State};
 use aureole_protocol::internal::v1::upkeep_server::{self, UpkeepServer};
 use aureole_protocol::internal::v1::{self, member_collected::Outcome};
 use aureole_store::SharedArchive;
@@ -124,7 +124,7 @@ impl UpkeepService {
 
     /// Makes the configured archive the cluster's. Works on a follower too.
     async fn accept(&self, mark: ArchiveMark, actor: &str) -> Result<(), Status> {
-        let act = Act::ArchiveAccepted { mark: Some(mark) };
+        let act = AuditAction::ArchiveAccepted { mark: Some(mark) };
         let permitted = self.coordinator.permits(act.level());
         permitted.map_err(|why| Status::failed_precondition(why.to_string()))?;
         self.remove_foreign_claim().await?;
@@ -235,7 +235,7 @@ impl upkeep_server::Upkeep for UpkeepService {
 }
 
 /// The trail's record of a garbage collection.
-fn act(members: &[MemberCollected]) -> Act {
+fn act(members: &[MemberCollected]) -> AuditAction {
     let (mut blobs, mut bytes, mut failed) = (0, 0, 0);
     for member in members {
         match &member.outcome {
@@ -246,7 +246,7 @@ fn act(members: &[MemberCollected]) -> Act {
             Err(_) => failed += 1,
         }
     }
-    Act::BlobsCollected {
+    AuditAction::BlobsCollected {
         blobs,
         bytes,
         failed,
@@ -367,7 +367,7 @@ mod tests {
             member: 3,
             outcome: Err(CollectError::Roots("far behind".into())),
         };
-        let expected = Act::BlobsCollected {
+        let expected = AuditAction::BlobsCollected {
             blobs: 5,
             bytes: 500,
             failed: 1,

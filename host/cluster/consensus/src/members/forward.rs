@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use aureole_channels::Channel;
-use aureole_ledger::Act;
+use aureole_ledger::AuditAction;
 use aureole_protocol::internal::v1;
 use aureole_protocol::internal::v1::members_client::MembersClient;
 use openraft::rt::WatchReceiver as _;
@@ -98,7 +98,7 @@ impl Group {
         &self,
         verb: Verb,
         asked: &Origin,
-    ) -> (Result<ClusterStatus, MemberError>, Option<Act>) {
+    ) -> (Result<ClusterStatus, MemberError>, Option<AuditAction>) {
         if let Some(leader) = self.other_leader().filter(|_| !asked.forwarded) {
             let actor = asked.actor.clone();
             let passed = self.pass_on(&leader, FORWARD_PATIENCE, |client| {
@@ -126,7 +126,7 @@ impl Group {
             Verb::Transfer { id } => self.transfer(id).await.map(|()| None),
         };
         let is_done = match act {
-            Act::LeaderMoved { member } => done.is_ok() && member != self.identity.member,
+            AuditAction::LeaderMoved { member } => done.is_ok() && member != self.identity.member,
             // A half-finished change counts too, because a learner gets the whole state.
             _ => self.membership() != before,
         };
@@ -204,14 +204,14 @@ async fn send(mut client: MembersClient<Channel>, verb: Verb, actor: Option<Stri
 
 impl Verb {
     /// The act that is recorded on the trail after the change.
-    fn act(&self) -> Act {
+    fn act(&self) -> AuditAction {
         match self {
-            Self::Add { id, address, .. } => Act::MemberAdded {
+            Self::Add { id, address, .. } => AuditAction::MemberAdded {
                 member: *id,
                 address: address.clone(),
             },
-            Self::Remove { id, .. } => Act::MemberRemoved { member: *id },
-            Self::Transfer { id } => Act::LeaderMoved { member: *id },
+            Self::Remove { id, .. } => AuditAction::MemberRemoved { member: *id },
+            Self::Transfer { id } => AuditAction::LeaderMoved { member: *id },
         }
     }
 }

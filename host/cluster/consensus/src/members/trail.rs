@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!  the members changed ──┐
-//!  a certificate signed ─┼─▸ this member leads: RecordAct is proposed here
+//!  a certificate signed ─┼─▸ this member leads: RecordAction is proposed here
 //!  blobs collected ──────┘   another one does:  Members.Record, and it is proposed there
 //! ```
 //!
@@ -12,7 +12,7 @@
 use std::sync::Arc;
 
 use aureole_ledger::commands;
-use aureole_ledger::{Act, Command, Outcome};
+use aureole_ledger::{AuditAction, Command, Outcome};
 use aureole_protocol::internal::v1;
 use aureole_protocol::internal::v1::members_client::MembersClient;
 use futures::stream::{FuturesUnordered, StreamExt as _};
@@ -46,7 +46,7 @@ pub(super) enum AuditFailure {
 pub(super) const fn is_passed_on(command: &Command) -> bool {
     matches!(
         command,
-        Command::RecordAct(_)
+        Command::RecordAction(_)
             | Command::Audited(_)
             | Command::EraseTask(_)
             | Command::DeleteWebhook(_)
@@ -71,9 +71,9 @@ impl AuditRecorder {
 
     /// Records an act on the trail. Returns when it is recorded or the failure is logged, after
     /// `RECORD_PATIENCE` at the latest. The error is the failure's cause.
-    pub(crate) async fn record(&self, act: Act, actor: &str) -> Result<(), String> {
+    pub(crate) async fn record(&self, act: AuditAction, actor: &str) -> Result<(), String> {
         tracing::info!(target: "audit", actor, ?act, "administrative act");
-        let command = Command::from(commands::RecordAct {
+        let command = Command::from(commands::RecordAction {
             act,
             actor: actor.to_owned(),
             at: self.clock.now(),
@@ -164,7 +164,7 @@ impl AuditRecorder {
 
     /// Puts an act on the trail here, if this member leads.
     pub(super) async fn put(&self, command: Command) -> Result<(), AuditFailure> {
-        let is_removal = matches!(&command, Command::RecordAct(it) if matches!(it.act, Act::MemberRemoved { .. }));
+        let is_removal = matches!(&command, Command::RecordAction(it) if matches!(it.act, AuditAction::MemberRemoved { .. }));
         match self.proposer.propose(command).await {
             Ok(Outcome::Refused(refusal)) => Err(AuditFailure::Refused(refusal.to_string())),
             Ok(_) if is_removal => {

@@ -6,7 +6,7 @@
 
 use std::error::Error;
 
-use aureole_ledger::commands::{RecordClaim, SharedService::Store};
+use aureole_ledger::commands::{RecordMarker, SharedService::Store};
 use aureole_store::Bucket;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep, timeout};
@@ -61,7 +61,7 @@ pub(super) async fn run(coordinator: Coordinator, collector: Collector, stop: Ca
     let is_due = || {
         claim.bucket.is_home()
             && coordinator.presides()
-            && coordinator.permits(RecordClaim::LEVEL).is_ok()
+            && coordinator.permits(RecordMarker::LEVEL).is_ok()
     };
     let work = async {
         let mut has_failed = false;
@@ -86,7 +86,7 @@ pub(super) async fn run(coordinator: Coordinator, collector: Collector, stop: Ca
 
 /// A member without the store would answer that its blobs are lost.
 async fn halt_if_claimed(coordinator: &Coordinator) {
-    while coordinator.read(|state| state.claims(Store).is_empty()) {
+    while coordinator.read(|state| state.ownership_markers(Store).is_empty()) {
         sleep(CLAIM_CHECK_EVERY).await;
     }
     coordinator.consensus().halt(

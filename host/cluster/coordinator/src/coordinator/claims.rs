@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use aureole_ledger::commands::{RecordClaim, SharedService};
+use aureole_ledger::commands::{RecordMarker, SharedService};
 use thiserror::Error;
 
 use super::Coordinator;
@@ -64,7 +64,7 @@ impl Coordinator {
         self.check_settled()?;
         let unknown = || {
             let mut unknown = found.to_vec();
-            self.read(|state| unknown.retain(|it| !state.claims(service).contains(it)));
+            self.read(|state| unknown.retain(|it| !state.ownership_markers(service).contains(it)));
             unknown
         };
         if !unknown().is_empty() {
@@ -85,9 +85,9 @@ impl Coordinator {
         self.check_settled()?;
         let claim = getrandom::u64()?;
         let _ = self
-            .propose(RecordClaim {
+            .propose(RecordMarker {
                 service,
-                claim,
+                marker: claim,
                 standing,
             })
             .await?;

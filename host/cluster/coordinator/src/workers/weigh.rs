@@ -1,7 +1,7 @@
 //! Tells the ledger how much of the depot a prepared circuit takes, so that its tenant's limit counts it.
 
 use aureole_consensus::ProposeError;
-use aureole_ledger::commands::WeighCircuit;
+use aureole_ledger::commands::RecordCircuitSize;
 use aureole_ledger::{Completion, TaskId};
 
 use crate::inner::Inner;
@@ -20,7 +20,7 @@ impl Inner {
         };
         let circuit = self.consensus.read(|state| {
             let circuit = state.task(&task)?.kind.circuit();
-            circuit.filter(|_| state.level() >= WeighCircuit::LEVEL)
+            circuit.filter(|_| state.level() >= RecordCircuitSize::LEVEL)
         });
         let Some(circuit) = circuit else {
             return Ok(());
@@ -34,7 +34,7 @@ impl Inner {
             }
         }
         let now = self.consensus.now();
-        let weigh = WeighCircuit {
+        let weigh = RecordCircuitSize {
             circuit,
             bytes,
             now,

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use aureole_coordinator::{Coordinator, Requester};
-use aureole_ledger::commands::{ArchiveActs, RecordAct};
+use aureole_ledger::commands::{ArchiveEntries, RecordAction};
 use aureole_ledger::limits::SUBJECT_BYTES_MAX;
-use aureole_ledger::{Act, Command};
+use aureole_ledger::{AuditAction, Command};
 use aureole_protocol::internal::v1;
 use aureole_protocol::internal::v1::members_client::MembersClient;
 use tonic::{Code, Request};
@@ -30,7 +30,7 @@ fn by<T>(name: &str, message: T) -> Request<T> {
 }
 
 /// The acts of operators on a member's trail, oldest first.
-fn acts(member: &Coordinator) -> Vec<(String, Act)> {
+fn acts(member: &Coordinator) -> Vec<(String, AuditAction)> {
     member.read(|state| {
         let acts = state.audit();
         let acts = acts.filter(|entry| entry.actor.starts_with("aureole://"));
@@ -105,9 +105,12 @@ async fn the_audit_trail_names_the_operator_of_a_forwarded_membership_change() {
     operator.remove(by(ALICE, remove)).await.unwrap();
     group.stop(4).await;
     let expected = [
-        (ALICE.to_owned(), Act::MemberAdded { member: 4, address }),
-        (BOB.to_owned(), Act::LeaderMoved { member: 4 }),
-        (ALICE.to_owned(), Act::MemberRemoved { member: 4 }),
+        (
+            ALICE.to_owned(),
+            AuditAction::MemberAdded { member: 4, address },
+        ),
+        (BOB.to_owned(), AuditAction::LeaderMoved { member: 4 }),
+        (ALICE.to_owned(), AuditAction::MemberRemoved { member: 4 }),
     ];
     assert_eq!(acts(&group.leader().await), expected);
     group.shutdown().await;
@@ -126,11 +129,11 @@ async fn only_a_member_may_set_the_actor_of_an_audit_entry() {
     };
     operator.transfer(by(ALICE, forged)).await.unwrap();
     let leader = group.member(next);
-    let moved = (ALICE.to_owned(), Act::LeaderMoved { member: next });
+    let moved = (ALICE.to_owned(), AuditAction::LeaderMoved { member: next });
     assert_eq!(acts(&leader), std::slice::from_ref(&moved));
 
-    let act = Act::MemberRemoved { member: 9 };
-    let command = Command::from(RecordAct {
+    let act = AuditAction::MemberRemoved { member: 9 };
+    let command = Command::from(RecordAction {
         act: act.clone(),
         actor: BOB.to_owned(),
         at: 1,
@@ -143,7 +146,7 @@ async fn only_a_member_may_set_the_actor_of_an_audit_entry() {
     let mut operator = MembersClient::new(leader.members_service());
     let refused = operator.record(by(ALICE, encoded(&command))).await;
     assert_eq!(refused.unwrap_err().code(), Code::PermissionDenied);
-    let other = Command::from(ArchiveActs { through: 1 });
+    let other = Command::from(ArchiveEntries { through: 1 });
     let refused = operator.record(encoded(&other)).await.unwrap_err();
     assert_eq!(refused.code(), Code::InvalidArgument);
     // A member that did not hear the answer tells it again.
@@ -158,7 +161,7 @@ async fn an_act_that_the_trail_does_not_take_is_logged() {
     let node = Node::new().await;
     let complaints = ErrorCounter::default();
     let _heard = tracing::subscriber::set_default(complaints.clone());
-    let signed = |bytes| Act::CertificateSigned {
+    let signed = |bytes| AuditAction::CertificateSigned {
         name: "w".repeat(bytes),
     };
     node.coordinator.record(signed(1), ALICE).await;

@@ -1,7 +1,7 @@
 //! What the leader keeps of a tenant's work: the cause of a sealed failure, and the size of a circuit.
 
-use aureole_ledger::commands::{RaiseLevel, RegisterCircuit, WeighCircuit};
-use aureole_ledger::limits::SPARE_BYTES_MAX;
+use aureole_ledger::commands::{RaiseLevel, RecordCircuitSize, RegisterCircuit};
+use aureole_ledger::limits::EVICTABLE_BYTES_MAX;
 use aureole_ledger::{CircuitId, Digest, LEVEL, Problem, TaskId, TaskRecord, TenantId};
 use aureole_protocol::internal::v1;
 use aureole_store::open_input;
@@ -68,7 +68,7 @@ async fn register(node: &Node, number: u8) -> CircuitId {
 
 async fn weigh(node: &Node, circuit: CircuitId, bytes: u64) {
     let now = node.coordinator.now();
-    let weigh = WeighCircuit {
+    let weigh = RecordCircuitSize {
         circuit,
         bytes,
         now,
@@ -106,13 +106,13 @@ async fn the_stored_bytes_of_a_preparation_displace_an_unused_circuit_and_none_s
     };
     // Room for one more circuit of thirteen bytes.
     let first = prepare(1).await;
-    weigh(&node, first, SPARE_BYTES_MAX - 13).await;
+    weigh(&node, first, EVICTABLE_BYTES_MAX - 13).await;
     let second = prepare(2).await;
     assert!(is_known(first));
     prepare(3).await;
     assert!(!is_known(first) && is_known(second));
 
-    weigh(&node, second, 2 * SPARE_BYTES_MAX).await;
+    weigh(&node, second, 2 * EVICTABLE_BYTES_MAX).await;
     register(&node, 4).await;
     let refused = node.until(4, TaskRecord::is_finished).await;
     assert_eq!(refused.problem().unwrap().code, "quota.circuits");

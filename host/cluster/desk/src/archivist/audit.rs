@@ -163,7 +163,7 @@ impl Copies {
         let known = self.coordinator.read(|state| {
             theirs
                 .acts
-                .retain(|act| act.number <= state.archived_acts());
+                .retain(|act| act.number <= state.archived_entries());
             theirs.tasks.retain(|(_, task)| {
                 state.task(&task.id).is_none() && !state.erasures().contains_key(&task.id)
             });

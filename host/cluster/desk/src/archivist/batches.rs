@@ -5,7 +5,7 @@ use std::error::Error;
 use std::time::{Duration, Instant};
 
 use aureole_coordinator::Coordinator;
-use aureole_ledger::commands::{ArchiveActs, ForgetTasks, MarkArchive};
+use aureole_ledger::commands::{ArchiveEntries, ForgetTasks, MarkArchive};
 use aureole_ledger::limits::AUDIT_BATCH;
 use aureole_ledger::{ArchiveMark, AuditEntry, Outcome, State, TaskEntry, TaskId, TaskKind};
 use aureole_store::{Archive as _, ArchiveError, ArchivedAct, ArchivedTask};
@@ -250,7 +250,7 @@ pub(super) async fn move_acts(round: &Round<'_>) -> bool {
     let desk = round.desk;
     loop {
         let batch: Vec<AuditEntry> = desk.coordinator.read(|state| {
-            let waiting = state.unarchived_acts();
+            let waiting = state.unarchived_entries();
             waiting.take(AUDIT_BATCH).cloned().collect()
         });
         let Some(through) = batch.last().map(|entry| entry.number) else {
@@ -262,7 +262,7 @@ pub(super) async fn move_acts(round: &Round<'_>) -> bool {
             BatchOutcome::Nothing => return true,
             BatchOutcome::Failed => return false,
         }
-        let noted = desk.coordinator.propose(ArchiveActs { through });
+        let noted = desk.coordinator.propose(ArchiveEntries { through });
         if let Err(error) = noted.await {
             let error: &dyn Error = &error;
             tracing::warn!(

@@ -1,8 +1,8 @@
 //! Moves the history from the coordinators' SQLite files into an empty PostgreSQL database.
 
 use aureole_coordinator::Coordinator;
-use aureole_ledger::commands::RecordAct;
-use aureole_ledger::{Act, ArchiveMark, State};
+use aureole_ledger::commands::RecordAction;
+use aureole_ledger::{ArchiveMark, AuditAction, State};
 use aureole_store::{Archive as _, CopyPosition, SqliteArchive};
 
 use crate::history::{History, UnusableArchive};
@@ -39,8 +39,8 @@ pub(super) async fn import(
         database.put_tasks(&tasks).await?;
         next = page.next;
     }
-    let accepted = RecordAct {
-        act: Act::ArchiveAccepted { mark: Some(mark) },
+    let accepted = RecordAction {
+        act: AuditAction::ArchiveAccepted { mark: Some(mark) },
         actor: ACTOR.to_owned(),
         at: coordinator.now(),
     };

@@ -83,7 +83,7 @@ pub async fn recognise(
     archive: &SharedArchive,
 ) -> Result<ArchiveMark, UnusableArchive> {
     // Read the ledger first, because the database's mark is raised before the ledger's.
-    let (known, acts) = coordinator.read(|state| (state.archive(), state.archived_acts()));
+    let (known, acts) = coordinator.read(|state| (state.archive(), state.archived_entries()));
     let found = archive.mark().await?;
     let has_fault = archive.as_file().is_some_and(|file| file.fault().is_some());
     match known {
@@ -270,8 +270,8 @@ mod tests {
     //! Which database is accepted as the cluster's.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-    use aureole_ledger::commands::{ArchiveActs, MarkArchive};
-    use aureole_ledger::{Act, Outcome};
+    use aureole_ledger::commands::{ArchiveEntries, MarkArchive};
+    use aureole_ledger::{AuditAction, Outcome};
     use aureole_store::{ArchivePlace, ArchivedAct, open_archive};
 
     use super::*;
@@ -315,14 +315,14 @@ mod tests {
         let coordinator = &alone.coordinator;
         let place = ArchivePlace::File(folder.path().join("archive"));
         let archive = open_archive(&place).await.unwrap();
-        let act = Act::BlobsCollected {
+        let act = AuditAction::BlobsCollected {
             blobs: 0,
             bytes: 0,
             failed: 0,
         };
         coordinator.record(act, "operator").await;
-        let moved = coordinator.propose(ArchiveActs { through: 1 });
-        assert_eq!(moved.await.unwrap(), Outcome::ActsArchived);
+        let moved = coordinator.propose(ArchiveEntries { through: 1 });
+        assert_eq!(moved.await.unwrap(), Outcome::EntriesArchived);
         let lacking = recognise(coordinator, &archive).await;
         assert!(
             matches!(

@@ -274,7 +274,7 @@ impl CompleteTask {
             && !id.is_sealed()
         {
             // The proof is stored, and must stay verifiable.
-            state.set_spare(circuit, None);
+            state.set_evictable(circuit, None);
             state.add_reader(*circuit, &tenant);
         }
         self.measure(state, &kind, prove_us);
@@ -314,7 +314,7 @@ impl CompleteTask {
         let prove_us = measured.prove_us;
         // The pace predicts other circuits, which a processor may have to prove.
         if !self.timings.contains_key(&Stage::Gpu) {
-            state.facts_mut().pace.count(work, prove_us);
+            state.facts_mut().proving_speed.count(work, prove_us);
         }
     }
 }

@@ -4,14 +4,14 @@ use serde::{Deserialize, Serialize};
 
 use super::tenants::check_actor;
 use super::{ChangeWebhook, Command, CreateWebhook, DeleteWebhook, EraseTask, Step};
-use crate::{AUDITED_LEVEL, Act, Millis, State, TenantId};
+use crate::{AUDITED_LEVEL, AuditAction, Millis, State, TenantId};
 
 /// Makes a change and records it. A repetition that changes nothing gets no entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Audited {
     /// The change.
     pub change: AuditedChange,
-    /// The caller to record in the trail.
+    /// The caller to record in the audit log.
     pub actor: String,
     /// When the command was proposed.
     pub now: Millis,
@@ -43,8 +43,8 @@ impl Audited {
         let (tenant, act, is_repeated) = self.change.entry(state);
         let outcome = Command::from(self.change.clone()).apply(state)?;
         if !is_repeated {
-            let trail = &mut state.facts_mut().trail;
-            trail.add(self.now, &self.actor, tenant.clone(), act);
+            let audit_log = &mut state.facts_mut().audit_log;
+            audit_log.add(self.now, &self.actor, tenant.clone(), act);
         }
         Ok(outcome)
     }
@@ -54,24 +54,26 @@ impl Audited {
 
 impl AuditedChange {
     /// Returns the tenant and the act to record, and whether the state has the change already.
-    fn entry(&self, state: &State) -> (&TenantId, Act, bool) {
+    fn entry(&self, state: &State) -> (&TenantId, AuditAction, bool) {
         match self {
             Self::EraseTask(EraseTask { task, tenant, .. }) => {
-                let act = Act::TaskErased { task: *task };
+                let act = AuditAction::TaskErased { task: *task };
                 (tenant, act, state.erasures().contains_key(task))
             }
             Self::CreateWebhook(CreateWebhook { webhook: record }) => {
-                let act = Act::WebhookCreated { webhook: record.id };
+                let act = AuditAction::WebhookCreated { webhook: record.id };
                 (&record.tenant, act, state.webhook(&record.id).is_some())
             }
             Self::ChangeWebhook(command) => {
                 let (webhook, change) = (command.webhook, command.change);
-                let act = Act::WebhookChanged { webhook, change };
+                let act = AuditAction::WebhookChanged { webhook, change };
                 (&command.tenant, act, false)
             }
-            Self::DeleteWebhook(DeleteWebhook { webhook, tenant }) => {
-                (tenant, Act::WebhookDeleted { webhook: *webhook }, false)
-            }
+            Self::DeleteWebhook(DeleteWebhook { webhook, tenant }) => (
+                tenant,
+                AuditAction::WebhookDeleted { webhook: *webhook },
+                false,
+            ),
         }
     }
 }

@@ -9,8 +9,8 @@ use crate::limits::{
     CERTIFICATES_OF_WORKER_MAX, NOTED_WORKERS_MAX, REVOKED_MAX, SUBJECT_BYTES_MAX,
 };
 use crate::{
-    Act, CertificateFacts, CertificateId, Millis, Outcome, Problem, Refusal, Revoked, State,
-    TokenId, WorkerId, codes,
+    AuditAction, CertificateFacts, CertificateId, Millis, Outcome, Problem, Refusal, Revoked,
+    State, TokenId, WorkerId, codes,
 };
 
 /// Records the certificate with which a worker has joined. The worker chooses its name, so only this
@@ -106,12 +106,12 @@ impl State {
         }
     }
 
-    /// Copies from the trail which tokens got certificates so far, because the trail forgets old acts.
+    /// Copies from the audit log which tokens got certificates so far, because the audit log forgets old acts.
     pub(super) fn find_early_tokens(&mut self) {
         let facts = self.facts_mut();
-        for entry in facts.trail.newest() {
+        for entry in facts.audit_log.newest() {
             let token = entry.actor.strip_prefix(TokenId::ACTOR);
-            if let (Act::CertificateSigned { name }, Some(Ok(token))) =
+            if let (AuditAction::CertificateSigned { name }, Some(Ok(token))) =
                 (&entry.act, token.map(str::parse))
             {
                 let signed = facts

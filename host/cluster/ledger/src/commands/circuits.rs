@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Step;
-use crate::state::Spare;
+use crate::state::Evictable;
 use crate::task::new_task;
 use crate::{
     CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest, Measured, Millis, Outcome,
@@ -85,13 +85,13 @@ impl RegisterCircuit {
             measured: Measured::default(),
             tenant: owner,
         });
-        let spare = Spare {
+        let evictable = Evictable {
             is_usable: true,
             used_at: now,
             params_bytes,
             prepared_bytes: 0,
         };
-        state.set_spare(&circuit, state.has_spares().then_some(spare));
+        state.set_evictable(&circuit, state.has_evictables().then_some(evictable));
         let kind = TaskKind::PrepareCircuit { circuit };
         state.insert_task(new_task(task, kind, tenant.clone(), now));
         Ok(Outcome::CircuitRegistered {
@@ -141,7 +141,7 @@ impl State {
         if let Some(record) = self.circuit_mut(circuit) {
             record.state = CircuitState::Rejected(problem.clone());
         }
-        self.update_spare(circuit, |spare| spare.is_usable = false);
+        self.update_evictable(circuit, |evictable| evictable.is_usable = false);
         self.close_offer(circuit, None, now);
         for task in self.waiting_for(circuit) {
             self.finish_task(&task, TaskState::Failed(problem.clone()), now);

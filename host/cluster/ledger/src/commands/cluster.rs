@@ -3,29 +3,29 @@
 use serde::{Deserialize, Serialize};
 
 use super::tenants::check_actor;
-use super::{Step, WeighCircuit, within};
+use super::{RecordCircuitSize, Step, within};
 use crate::limits::SUBJECT_BYTES_MAX;
 use crate::{
-    Act, ArchiveMark, Millis, NAME_OWNERS_LEVEL, Outcome, REVOCATION_LEVEL, State, TenantId,
+    ArchiveMark, AuditAction, Millis, NAME_OWNERS_LEVEL, Outcome, REVOCATION_LEVEL, State, TenantId,
 };
 
 /// Records an administrative act that was done outside the ledger: to members, disks or
 /// certificates. A sender that missed the answer repeats the command with the same time, and the
 /// act is recorded once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RecordAct {
+pub struct RecordAction {
     /// The act to record.
-    pub act: Act,
-    /// The caller to record in the trail.
+    pub act: AuditAction,
+    /// The caller to record in the audit log.
     pub actor: String,
     /// When the act was done, by the clock of the member that did it. It does not advance the
     /// ledger's time, which follows the leader's clock.
     pub at: Millis,
 }
 
-/// Records how much of the trail of administrative acts the archive has stored.
+/// Records how much of the audit log the archive has stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ArchiveActs {
+pub struct ArchiveEntries {
     /// The number of the last archived act.
     pub through: u64,
 }
@@ -45,14 +45,15 @@ pub struct RaiseLevel {
     pub level: u32,
 }
 
-// === impl RecordAct ===
+// === impl RecordAction ===
 
-impl RecordAct {
+impl RecordAction {
     pub(super) fn apply(&self, state: &mut State) -> Step {
         check_actor(&self.actor)?;
         let subject = match &self.act {
-            Act::MemberAdded { address, .. } => address.len(),
-            Act::CertificateSigned { name } | Act::CertificateRevoked { name, .. } => name.len(),
+            AuditAction::MemberAdded { address, .. } => address.len(),
+            AuditAction::CertificateSigned { name }
+            | AuditAction::CertificateRevoked { name, .. } => name.len(),
             _ => 0,
         };
         let max = SUBJECT_BYTES_MAX as u64;
@@ -60,36 +61,36 @@ impl RecordAct {
         if let Some(step) = self.finish_restore(state) {
             return step;
         }
-        if let Act::CertificateRevoked { what, .. } = self.act {
+        if let AuditAction::CertificateRevoked { what, .. } = self.act {
             state.revoke(what, self.at)?;
         }
         let facts = state.facts_mut();
-        if !facts.trail.has(self.at, &self.actor, &self.act) {
+        if !facts.audit_log.has(self.at, &self.actor, &self.act) {
             // Acts on the cluster belong to no single tenant, so the default tenant, which always
             // exists, has them.
             let (concerned, act) = (TenantId::default(), self.act.clone());
-            facts.trail.add(self.at, &self.actor, concerned, act);
-            if let Act::ArchiveAccepted { mark } = self.act {
+            facts.audit_log.add(self.at, &self.actor, concerned, act);
+            if let AuditAction::ArchiveAccepted { mark } = self.act {
                 facts.archive = mark;
             }
         }
-        Ok(Outcome::ActRecorded)
+        Ok(Outcome::ActionRecorded)
     }
 }
 
-// === impl ArchiveActs ===
+// === impl ArchiveEntries ===
 
-impl ArchiveActs {
+impl ArchiveEntries {
     pub(super) fn apply(&self, state: &mut State) -> Step {
-        state.facts_mut().trail.archive(self.through);
-        Ok(Outcome::ActsArchived)
+        state.facts_mut().audit_log.archive(self.through);
+        Ok(Outcome::EntriesArchived)
     }
 }
 
 // === impl MarkArchive ===
 
 impl MarkArchive {
-    /// The first archive to be marked becomes the cluster's archive. Only [`Act::ArchiveAccepted`]
+    /// The first archive to be marked becomes the cluster's archive. Only [`AuditAction::ArchiveAccepted`]
     /// replaces it.
     pub(super) fn apply(&self, state: &mut State) -> Step {
         let known = state.facts_mut().archive.get_or_insert(self.mark);
@@ -112,11 +113,11 @@ impl RaiseLevel {
             facts.bills.since = facts.time;
         }
         let could_revoke = facts.level >= REVOCATION_LEVEL;
-        let had_spares = facts.level >= WeighCircuit::LEVEL;
+        let had_evictables = facts.level >= RecordCircuitSize::LEVEL;
         let had_name_owners = facts.level >= NAME_OWNERS_LEVEL;
         facts.level = self.level.max(facts.level);
-        if !had_spares && state.has_spares() {
-            state.find_spares();
+        if !had_evictables && state.has_evictables() {
+            state.find_evictables();
         }
         if !had_readers && state.has_readers() {
             state.find_readers();

@@ -55,8 +55,8 @@ impl RegisterPlugin {
         // again.
         let is_left = |plugin: &PluginRecord| plugin.is_retired() && state.has_level_2();
         let held = known.as_ref().filter(|plugin| !is_left(plugin));
-        let holders = held.map(|plugin| plugin.holders.clone());
-        let mut holders = holders.unwrap_or_default();
+        let owners = held.map(|plugin| plugin.owners.clone());
+        let mut owners = owners.unwrap_or_default();
         let none = PendingUploads::default();
         let idle = state.check_plugin_room(tenant, &component, self.bytes, &none, self.now)?;
         let inspected = known.as_ref().is_some_and(|plugin| plugin.facts.is_some());
@@ -74,7 +74,7 @@ impl RegisterPlugin {
                 state.hold(&component, tenant, &idle)?;
                 if let Some(plugin) = state.plugin_mut(&component) {
                     plugin.state = PluginState::Ready;
-                    plugin.holders.retain(|holder, _| holder == tenant);
+                    plugin.owners.retain(|holder, _| holder == tenant);
                 }
                 return Ok(Outcome::PluginRegistered {
                     task,
@@ -92,7 +92,7 @@ impl RegisterPlugin {
         {
             state.forget_plugin(unused);
         }
-        holders.entry(tenant.clone()).or_default();
+        owners.entry(tenant.clone()).or_default();
         let known = known.as_ref();
         state.insert_plugin(PluginRecord {
             component,
@@ -102,7 +102,7 @@ impl RegisterPlugin {
             state: PluginState::Inspecting,
             facts: known.and_then(|plugin| plugin.facts.clone()),
             signer: known.and_then(|plugin| plugin.signer),
-            holders,
+            owners,
         });
         let kind = TaskKind::InspectPlugin { plugin: component };
         state.insert_task(new_task(task, kind, tenant.clone(), self.now));
@@ -190,9 +190,9 @@ impl State {
             );
             return Err(Problem::new(codes::VERSION_IMMUTABLE, detail));
         }
-        let holders = self.plugin(&component).map(|plugin| &plugin.holders);
-        let meanings = self.meanings(Some(name), holders.into_iter().flat_map(|it| it.keys()));
-        let owner = holders.and_then(|holders| holders.keys().next().cloned());
+        let owners = self.plugin(&component).map(|plugin| &plugin.owners);
+        let meanings = self.meanings(Some(name), owners.into_iter().flat_map(|it| it.keys()));
+        let owner = owners.and_then(|owners| owners.keys().next().cloned());
         let owner = owner.unwrap_or_default();
         let circuit = default_params.zip(*default_circuit).map(|(params, facts)| {
             let id = CircuitId::of(&component, &params);

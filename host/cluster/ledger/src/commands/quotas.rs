@@ -60,7 +60,7 @@ impl State {
         now: Millis,
     ) -> Result<Vec<Digest>, Refusal> {
         let known = self.plugin(component);
-        let held = known.is_some_and(|plugin| plugin.holders.contains_key(tenant));
+        let held = known.is_some_and(|plugin| plugin.owners.contains_key(tenant));
         let idle = match held {
             true => Vec::new(),
             false => self.check_plugin_share(tenant, pending)?,

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{PutTenant, RecordAct, RevokeKey, RevokeVerifyingKey, Step};
-use crate::{Act, Millis, Outcome, RESTORE_LEVEL, Refusal, Revocation, State};
+use super::{PutTenant, RecordAction, RevokeKey, RevokeVerifyingKey, Step};
+use crate::{AuditAction, Millis, Outcome, RESTORE_LEVEL, Refusal, State, VerifyingKeyRevocation};
 
 /// The reason of a repeated revocation. The first reason was lost with the ledger.
 const REPEATED: &str = "it was revoked before the cluster was restored from a backup";
@@ -34,15 +34,15 @@ pub struct BranchLog {
 impl BranchLog {
     pub(super) fn apply(&self, state: &mut State) -> Step {
         state.facts_mut().log_branch = Some(self.branch);
-        // The claims in the backup are the original's.
-        state.facts_mut().claims.clear();
+        // The ownership markers in the backup are the original's.
+        state.facts_mut().ownership_markers.clear();
         Ok(Outcome::LogBranched)
     }
 }
 
-// === impl RecordAct ===
+// === impl RecordAction ===
 
-impl RecordAct {
+impl RecordAction {
     /// Carries out the acts with which an operator finishes a restore. Unlike commands, acts can come from a follower.
     /// Returns `None` if the act is still to be recorded.
     pub(super) fn finish_restore(&self, state: &mut State) -> Option<Step> {
@@ -51,8 +51,8 @@ impl RecordAct {
         }
         let (actor, now) = (self.actor.clone(), self.at.max(state.time()));
         match self.act {
-            Act::KeyRevoked { key } => Some(RevokeKey { key, actor, now }.apply(state)),
-            Act::TenantSuspended { ref tenant } => {
+            AuditAction::KeyRevoked { key } => Some(RevokeKey { key, actor, now }.apply(state)),
+            AuditAction::TenantSuspended { ref tenant } => {
                 let suspend = PutTenant {
                     tenant: tenant.clone(),
                     weight: None,
@@ -63,7 +63,7 @@ impl RecordAct {
                 };
                 Some(suspend.apply(state))
             }
-            Act::VerifyingKeyRevoked { key } => {
+            AuditAction::VerifyingKeyRevoked { key } => {
                 let revoke = RevokeVerifyingKey {
                     key,
                     reason: REPEATED.to_owned(),
@@ -73,7 +73,7 @@ impl RecordAct {
                 match revoke.apply(state) {
                     // Its circuit came after the backup, and may be uploaded again.
                     Err(Refusal::UnknownVerifyingKey(_)) => {
-                        let revocation = Revocation {
+                        let revocation = VerifyingKeyRevocation {
                             key,
                             reason: revoke.reason,
                             at: now,
@@ -84,7 +84,7 @@ impl RecordAct {
                     step => Some(step),
                 }
             }
-            Act::RestoreFinished { through } => {
+            AuditAction::RestoreFinished { through } => {
                 let finished = &mut state.facts_mut().restores_finished;
                 *finished = through.max(*finished);
                 None

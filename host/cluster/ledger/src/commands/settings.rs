@@ -6,8 +6,8 @@ use super::Step;
 use super::tenants::check_actor;
 use crate::limits::AWAITED_PLUGINS_MAX;
 use crate::{
-    Act, Digest, Millis, NAME_OWNERS_LEVEL, Naming, Outcome, PluginSettings, Refusal, State,
-    TenantId,
+    AuditAction, Digest, Millis, NAME_OWNERS_LEVEL, Naming, Outcome, PluginSettings, Refusal,
+    State, TenantId,
 };
 
 /// Changes [`PluginSettings`]. An absent field keeps its value.
@@ -26,7 +26,7 @@ pub struct ConfigurePlugin {
     pub declared: bool,
     /// Whether sharing withholds the component.
     pub use_only: Option<bool>,
-    /// The caller to record in the trail.
+    /// The caller to record in the audit log.
     pub actor: String,
     /// When the command was proposed.
     pub now: Millis,
@@ -100,12 +100,12 @@ impl ConfigurePlugin {
     }
 
     fn record(&self, state: &mut State, settings: PluginSettings) {
-        let act = Act::PluginConfigured {
+        let act = AuditAction::PluginConfigured {
             component: self.component,
             settings,
         };
-        let trail = &mut state.facts_mut().trail;
-        trail.add(self.now, &self.actor, self.tenant.clone(), act);
+        let audit_log = &mut state.facts_mut().audit_log;
+        audit_log.add(self.now, &self.actor, self.tenant.clone(), act);
     }
 }
 
@@ -115,7 +115,7 @@ impl State {
     /// Says whether a tenant has uploaded a plugin.
     pub fn owns(&self, tenant: &TenantId, component: &Digest) -> bool {
         self.plugin(component)
-            .is_some_and(|plugin| plugin.holders.contains_key(tenant))
+            .is_some_and(|plugin| plugin.owners.contains_key(tenant))
     }
 
     pub(crate) fn name_of(&self, component: &Digest) -> Option<&str> {

@@ -12,8 +12,8 @@ use super::{Step, within};
 use crate::limits::SHARED_WITH_MAX;
 use crate::state::Names;
 use crate::{
-    Act, Digest, Millis, Naming, Outcome, PluginRecord, PluginState, Problem, Refusal, State,
-    TaskState, TenantId, Visibility, codes,
+    AuditAction, Digest, Millis, Naming, Outcome, PluginRecord, PluginState, Problem, Refusal,
+    State, TaskState, TenantId, Visibility, codes,
 };
 
 /// Shares a tenant's plugin with other tenants.
@@ -25,7 +25,7 @@ pub struct SharePlugin {
     pub tenant: TenantId,
     /// The tenants that may use it.
     pub visibility: Visibility,
-    /// The caller to record in the trail.
+    /// The caller to record in the audit log.
     pub actor: String,
     /// When the command was proposed.
     pub now: Millis,
@@ -40,7 +40,7 @@ pub struct RetirePlugin {
     pub now: Millis,
     /// The tenant that retires it, while others keep it. All tenants if absent.
     pub tenant: Option<TenantId>,
-    /// The caller to record in the trail.
+    /// The caller to record in the audit log.
     pub actor: String,
 }
 
@@ -51,7 +51,7 @@ impl SharePlugin {
         let (component, tenant) = (&self.component, &self.tenant);
         check_actor(&self.actor)?;
         let plugin = state.plugin(component);
-        let before = plugin.and_then(|plugin| plugin.holders.get(tenant));
+        let before = plugin.and_then(|plugin| plugin.owners.get(tenant));
         let is_same = *before.ok_or(Refusal::UnknownPlugin(*component))? == self.visibility;
         if is_same && !state.drop_readers(component, tenant) {
             return Ok(Outcome::PluginShared);
@@ -70,18 +70,18 @@ impl SharePlugin {
             state.claim_public(component)?;
         }
         let plugin = state.plugin_mut(component);
-        if let Some(shown) = plugin.and_then(|plugin| plugin.holders.get_mut(tenant)) {
+        if let Some(shown) = plugin.and_then(|plugin| plugin.owners.get_mut(tenant)) {
             shown.clone_from(&self.visibility);
         }
         state.bind_name(component, tenant, &self.visibility);
         state.drop_readers(component, tenant);
         state.release_public(component);
-        let act = Act::PluginShared {
+        let act = AuditAction::PluginShared {
             component: *component,
             visibility: self.visibility.clone(),
         };
-        let trail = &mut state.facts_mut().trail;
-        trail.add(self.now, &self.actor, tenant.clone(), act);
+        let audit_log = &mut state.facts_mut().audit_log;
+        audit_log.add(self.now, &self.actor, tenant.clone(), act);
         Ok(Outcome::PluginShared)
     }
 }
@@ -92,30 +92,29 @@ impl RetirePlugin {
     pub(super) fn apply(&self, state: &mut State) -> Step {
         let (component, tenant, now) = (&self.component, self.tenant.as_ref(), self.now);
         check_actor(&self.actor)?;
-        let held = |plugin: &&PluginRecord| {
-            tenant.is_none_or(|tenant| plugin.holders.contains_key(tenant))
-        };
+        let held =
+            |plugin: &&PluginRecord| tenant.is_none_or(|tenant| plugin.owners.contains_key(tenant));
         let plugin = state.plugin(component).filter(held);
         let plugin = plugin.ok_or(Refusal::UnknownPlugin(*component))?;
         if plugin.is_retired() {
             return Ok(Outcome::PluginRetired { stop: Vec::new() });
         }
-        let (holders, inspection) = (plugin.holders.clone(), plugin.task);
-        let meanings = state.meanings(state.name_of(component), holders.keys());
-        let concerned = tenant.or_else(|| holders.keys().next()).cloned();
-        let act = Act::PluginRetired {
+        let (owners, inspection) = (plugin.owners.clone(), plugin.task);
+        let meanings = state.meanings(state.name_of(component), owners.keys());
+        let concerned = tenant.or_else(|| owners.keys().next()).cloned();
+        let act = AuditAction::PluginRetired {
             component: *component,
         };
-        let trail = &mut state.facts_mut().trail;
-        trail.add(now, &self.actor, concerned.unwrap_or_default(), act);
-        for (owner, shared) in &holders {
+        let audit_log = &mut state.facts_mut().audit_log;
+        audit_log.add(now, &self.actor, concerned.unwrap_or_default(), act);
+        for (owner, shared) in &owners {
             if tenant.is_none_or(|tenant| tenant == owner) {
                 state.keep_readers(*component, owner, shared, now);
             }
         }
-        if let Some(tenant) = tenant.filter(|_| holders.len() > 1) {
+        if let Some(tenant) = tenant.filter(|_| owners.len() > 1) {
             if let Some(plugin) = state.plugin_mut(component) {
-                plugin.holders.remove(tenant);
+                plugin.owners.remove(tenant);
             }
             state.clear_settings(tenant, component);
             state.release_public(component);
@@ -123,14 +122,14 @@ impl RetirePlugin {
             return Ok(Outcome::PluginRetired { stop: Vec::new() });
         }
         // A restored plugin still withholds its code, but has lost its pin.
-        for owner in holders.keys() {
+        for owner in owners.keys() {
             state.update_settings(owner, component, |it| {
                 (it.naming, it.declared) = (Naming::Automatic, false);
             });
         }
         if let Some(plugin) = state.plugin_mut(component) {
             plugin.state = PluginState::Retired { at: now };
-            for visibility in plugin.holders.values_mut() {
+            for visibility in plugin.owners.values_mut() {
                 *visibility = Visibility::Private;
             }
         }
@@ -183,7 +182,7 @@ impl State {
         let plugin = self
             .plugin(component)
             .ok_or(Refusal::UnknownPlugin(*component))?;
-        if plugin.holders.contains_key(tenant) {
+        if plugin.owners.contains_key(tenant) {
             return Ok(());
         }
         if let Some(facts) = plugin.facts.clone() {
@@ -197,7 +196,7 @@ impl State {
         }
         self.leave_plugins(idle, tenant);
         if let Some(plugin) = self.plugin_mut(component) {
-            plugin.holders.insert(tenant.clone(), Visibility::Private);
+            plugin.owners.insert(tenant.clone(), Visibility::Private);
         }
         Ok(())
     }
@@ -210,8 +209,8 @@ impl State {
             let Some(plugin) = self.plugin_mut(component) else {
                 continue;
             };
-            plugin.holders.remove(tenant);
-            if plugin.holders.is_empty() {
+            plugin.owners.remove(tenant);
+            if plugin.owners.is_empty() {
                 self.facts_mut().plugins.remove(component);
                 self.facts_mut().anonymous.remove(component);
                 self.facts_mut().later_signers.remove(component);
@@ -234,10 +233,10 @@ impl State {
         component: Digest,
         label: (&str, &str),
     ) -> Result<(), Digest> {
-        let holders = self.plugin(&component).map(|plugin| plugin.holders.clone());
+        let owners = self.plugin(&component).map(|plugin| plugin.owners.clone());
         let mut left = BTreeMap::new();
         let mut other = component;
-        for (tenant, visibility) in holders.unwrap_or_default() {
+        for (tenant, visibility) in owners.unwrap_or_default() {
             let owner = self.claim_name(&tenant, label, component);
             if owner == component {
                 left.insert(tenant, visibility);
@@ -249,7 +248,7 @@ impl State {
             return Err(other);
         }
         if let Some(plugin) = self.plugin_mut(&component) {
-            plugin.holders = left;
+            plugin.owners = left;
         }
         Ok(())
     }

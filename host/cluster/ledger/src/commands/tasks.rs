@@ -112,7 +112,7 @@ impl SubmitTask {
             input_bytes: self.input_bytes,
             ..new_task(task, self.kind(), self.tenant.clone(), now)
         });
-        state.update_spare(&self.circuit, |spare| spare.used_at = now);
+        state.update_evictable(&self.circuit, |evictable| evictable.used_at = now);
         Ok(Outcome::TaskSubmitted {
             task,
             created: true,

@@ -9,7 +9,7 @@ use crate::limits::{
     WEIGHT_MAX,
 };
 use crate::{
-    Act, KeyId, KeyRecord, Millis, Outcome, Quotas, ROOM_LEVEL, Refusal, State, TenantId,
+    AuditAction, KeyId, KeyRecord, Millis, Outcome, Quotas, ROOM_LEVEL, Refusal, State, TenantId,
     TenantRecord,
 };
 
@@ -25,7 +25,7 @@ pub struct PutTenant {
     pub quotas: Option<Quotas>,
     /// Whether the tenant is suspended.
     pub suspended: Option<bool>,
-    /// The caller to record in the trail.
+    /// The caller to record in the audit log.
     pub actor: String,
     /// When the command was proposed.
     pub now: Millis,
@@ -36,7 +36,7 @@ pub struct PutTenant {
 pub struct CreateKey {
     /// The key. Its `created_at` is also the time of the proposal.
     pub key: KeyRecord,
-    /// The caller to record in the trail.
+    /// The caller to record in the audit log.
     pub actor: String,
 }
 
@@ -45,7 +45,7 @@ pub struct CreateKey {
 pub struct RevokeKey {
     /// The key to revoke.
     pub key: KeyId,
-    /// The caller to record in the trail.
+    /// The caller to record in the audit log.
     pub actor: String,
     /// When the command was proposed.
     pub now: Millis,
@@ -91,11 +91,11 @@ impl PutTenant {
         let created = known.is_none();
         state.rescale_share(id, weight);
         let act = match state.has_tenant(id) && state.level() >= CHANGES_LEVEL {
-            true => Act::TenantChanged {
+            true => AuditAction::TenantChanged {
                 before,
                 after: record,
             },
-            false => Act::TenantPut {
+            false => AuditAction::TenantPut {
                 weight,
                 quotas,
                 suspended,
@@ -103,7 +103,7 @@ impl PutTenant {
         };
         let facts = state.facts_mut();
         facts.tenants.insert(id.clone(), record);
-        facts.trail.add(self.now, &self.actor, id.clone(), act);
+        facts.audit_log.add(self.now, &self.actor, id.clone(), act);
         Ok(Outcome::TenantPut { created })
     }
 }
@@ -146,12 +146,14 @@ impl CreateKey {
             .keys
             .retain(|id, known| kept(known) && Some(*id) != replaced);
         facts.keys.insert(key.id, key.clone());
-        let act = Act::KeyCreated {
+        let act = AuditAction::KeyCreated {
             key: key.id,
             role: key.role,
             expires_at: key.expires_at,
         };
-        facts.trail.add(now, &self.actor, key.tenant.clone(), act);
+        facts
+            .audit_log
+            .add(now, &self.actor, key.tenant.clone(), act);
         Ok(Outcome::KeyCreated)
     }
 }
@@ -166,8 +168,8 @@ impl RevokeKey {
         let key = facts.keys.get_mut(&id).ok_or(Refusal::UnknownKey(id))?;
         if key.revoked_at.is_none() {
             key.revoked_at = Some(self.now);
-            let (concerned, act) = (key.tenant.clone(), Act::KeyRevoked { key: id });
-            facts.trail.add(self.now, &self.actor, concerned, act);
+            let (concerned, act) = (key.tenant.clone(), AuditAction::KeyRevoked { key: id });
+            facts.audit_log.add(self.now, &self.actor, concerned, act);
         }
         Ok(Outcome::KeyRevoked)
     }

@@ -8,14 +8,14 @@ use serde::{Deserialize, Serialize};
 use super::Step;
 use super::tenants::check_actor;
 use crate::limits::{DISTRUSTED_MAX, INVALID_PROOFS_MAX};
-use crate::{Act, Millis, Outcome, Refusal, State, TenantId, TrustRecord, WorkerId};
+use crate::{AuditAction, Millis, Outcome, Refusal, State, TenantId, TrustRecord, WorkerId};
 
 /// Lifts a worker's quarantine, and forgets its invalid proofs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrustWorker {
     /// The worker.
     pub worker: WorkerId,
-    /// The caller to record in the trail.
+    /// The caller to record in the audit log.
     pub actor: String,
     /// When the command was proposed.
     pub now: Millis,
@@ -27,13 +27,13 @@ impl TrustWorker {
     pub(super) fn apply(&self, state: &mut State) -> Step {
         check_actor(&self.actor)?;
         if state.distrust(&self.worker) != TrustRecord::default() {
-            let act = Act::WorkerTrusted {
+            let act = AuditAction::WorkerTrusted {
                 worker: self.worker.clone(),
             };
             // Workers belong to no single tenant, so the default tenant, which always exists, has
             // the act.
-            let trail = &mut state.facts_mut().trail;
-            trail.add(self.now, &self.actor, TenantId::default(), act);
+            let audit_log = &mut state.facts_mut().audit_log;
+            audit_log.add(self.now, &self.actor, TenantId::default(), act);
         }
         state.facts_mut().distrust.remove(&self.worker);
         Ok(Outcome::WorkerTrusted)

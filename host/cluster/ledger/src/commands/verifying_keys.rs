@@ -9,8 +9,8 @@ use crate::limits::{
 };
 use crate::plugin::is_name;
 use crate::{
-    Act, CircuitId, CircuitState, Digest, Millis, Outcome, Problem, Refusal, Revocation, State,
-    TaskId, TaskKind, TaskState, TenantId, VerifyingKeyVersion, codes,
+    AuditAction, CircuitId, CircuitState, Digest, Millis, Outcome, Problem, Refusal, State, TaskId,
+    TaskKind, TaskState, TenantId, VerifyingKeyRevocation, VerifyingKeyVersion, codes,
 };
 
 /// From this level on, a key can be revoked before its circuit is ready. The leader does that for a new circuit with
@@ -38,7 +38,7 @@ pub struct RevokeVerifyingKey {
     pub key: Digest,
     /// The human-readable reason; at most `REASON_BYTES_MAX`.
     pub reason: String,
-    /// The caller to record in the trail.
+    /// The caller to record in the audit log.
     pub actor: String,
     /// When the command was proposed.
     pub now: Millis,
@@ -84,7 +84,7 @@ impl PublishVerifyingKey {
             key,
             published_at: self.now,
         });
-        state.set_spare(&circuit, None);
+        state.set_evictable(&circuit, None);
         Ok(Outcome::VerifyingKeyPublished {
             version,
             created: true,
@@ -113,20 +113,20 @@ impl RevokeVerifyingKey {
         };
         let (bytes, max) = (self.reason.len() as u64, REASON_BYTES_MAX as u64);
         within("bytes of a reason", bytes, max)?;
-        let revocation = Revocation {
+        let revocation = VerifyingKeyRevocation {
             key: *key,
             reason: self.reason.clone(),
             at: self.now,
         };
         let facts = state.facts_mut();
         facts.revocations.insert(*key, revocation);
-        let act = Act::VerifyingKeyRevoked { key: *key };
-        facts.trail.add(self.now, &self.actor, concerned, act);
+        let act = AuditAction::VerifyingKeyRevoked { key: *key };
+        facts.audit_log.add(self.now, &self.actor, concerned, act);
         // Lists show a revocation through its circuits.
         let revoked = state.circuits_with_key(*key);
         let revoked: Vec<CircuitId> = revoked.map(|circuit| circuit.id).collect();
         for circuit in &revoked {
-            state.set_spare(circuit, None);
+            state.set_evictable(circuit, None);
         }
         // Reads every task, which is acceptable because keys are rarely revoked.
         let under = |kind: &TaskKind| match kind {

@@ -66,7 +66,7 @@ impl Catalogue {
 
     fn add_plugin(&mut self, plugin: &PluginRecord) {
         let component = plugin.component;
-        for owner in plugin.holders.keys() {
+        for owner in plugin.owners.keys() {
             let owned = self.owned.entry(owner.clone()).or_default();
             owned.insert(component);
         }
@@ -80,7 +80,7 @@ impl Catalogue {
     }
 
     fn remove_plugin(&mut self, plugin: &PluginRecord) {
-        for owner in plugin.holders.keys() {
+        for owner in plugin.owners.keys() {
             remove(&mut self.owned, owner, &plugin.component);
         }
         for tenant in named_tenants(plugin) {
@@ -99,7 +99,7 @@ impl Catalogue {
 
 /// Returns the tenants that any owner shares a plugin with by name.
 fn named_tenants(plugin: &PluginRecord) -> impl Iterator<Item = &TenantId> {
-    let lists = plugin.holders.values().filter_map(|shared| match shared {
+    let lists = plugin.owners.values().filter_map(|shared| match shared {
         Visibility::Shared(tenants) => Some(tenants),
         Visibility::Private | Visibility::Public => None,
     });
@@ -128,7 +128,7 @@ impl State {
     /// Returns the plugins that a tenant has uploaded, in the order of their digests.
     pub fn held(&self, tenant: &TenantId) -> impl Iterator<Item = &PluginRecord> {
         self.plugins_among([self.catalogue.owned.get(tenant)])
-            .filter(move |plugin| plugin.holders.contains_key(tenant))
+            .filter(move |plugin| plugin.owners.contains_key(tenant))
     }
 
     /// Returns the plugins that a tenant owns or may use, in the order of their digests.

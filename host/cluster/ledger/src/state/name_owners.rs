@@ -85,7 +85,7 @@ impl State {
     fn forget_dormant_names(&mut self) {
         let mut in_use = BTreeSet::new();
         for plugin in self.plugins() {
-            for shared in plugin.holders.values() {
+            for shared in plugin.owners.values() {
                 if let (Visibility::Shared(tenants), Some(facts)) = (shared, &plugin.facts) {
                     in_use.extend(tenants.iter().map(|tenant| (tenant, &facts.name)));
                 }
@@ -151,7 +151,7 @@ impl State {
             shares.extend(kept.map(|(owner, (_, it))| (*component, owner.clone(), it.clone())));
         }
         for plugin in self.plugins() {
-            let owners = plugin.holders.iter();
+            let owners = plugin.owners.iter();
             shares.extend(owners.map(|(owner, it)| (plugin.component, owner.clone(), it.clone())));
         }
         self.bind_names(&shares);
@@ -191,8 +191,8 @@ impl State {
         let plugin = self
             .plugin(component)
             .filter(|_| !self.owns(tenant, component));
-        let holders = plugin.into_iter().flat_map(|plugin| &plugin.holders);
-        holders
+        let owners = plugin.into_iter().flat_map(|plugin| &plugin.owners);
+        owners
             .filter(|(_, shared)| matches!(shared, Visibility::Shared(to) if to.contains(tenant)))
             .map(|(owner, _)| owner.clone())
             .collect()

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize, Serializer};
 
-use super::shared::Shared;
+use super::copy_on_write::CopyOnWrite;
 use crate::limits::{SPENT_KEYS_MAX, SPENT_KEYS_OF_TENANT_MAX};
 use crate::{Digest, Idempotency, Millis, TaskId, TenantId};
 
@@ -17,7 +17,7 @@ type TruncatedDigest = [u8; 16];
 
 /// Keys by tenant. Only tenants with keys have an entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SpentKeys(BTreeMap<TenantId, Shared<TenantKeys>>);
+pub(crate) struct SpentKeys(BTreeMap<TenantId, CopyOnWrite<TenantKeys>>);
 
 /// The keys of one tenant. `order` is not serialized.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]

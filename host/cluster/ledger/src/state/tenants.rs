@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{NAME_OWNERS_LEVEL, State};
 use crate::plugin::compare_versions;
 use crate::{
-    AttemptRef, AuditEntry, Digest, Holdings, KeyId, KeyRecord, Naming, PluginRecord, PluginState,
-    Share, TenantId, TenantRecord, Usage, compare_defaults,
+    AttemptRef, AuditEntry, Digest, FairShare, Holdings, KeyId, KeyRecord, Naming, PluginRecord,
+    PluginState, TenantId, TenantRecord, Usage, compare_defaults,
 };
 
 /// Component by name and version.
@@ -53,17 +53,17 @@ impl State {
 
     /// Returns the newest administrative acts, newest first.
     pub fn audit(&self) -> impl Iterator<Item = &AuditEntry> {
-        self.facts().trail.newest()
+        self.facts().audit_log.newest()
     }
 
     /// Returns the administrative acts that are not archived yet, oldest first.
-    pub fn unarchived_acts(&self) -> impl Iterator<Item = &AuditEntry> {
-        self.facts().trail.unarchived()
+    pub fn unarchived_entries(&self) -> impl Iterator<Item = &AuditEntry> {
+        self.facts().audit_log.unarchived()
     }
 
     /// Returns the number of the last administrative act that the archive has; 0 before the first.
-    pub const fn archived_acts(&self) -> u64 {
-        self.facts().trail.archived()
+    pub const fn archived_entries(&self) -> u64 {
+        self.facts().audit_log.archived()
     }
 
     /// Returns what a tenant has used so far.
@@ -105,8 +105,8 @@ impl State {
     }
 
     /// Returns a tenant's share of the cluster.
-    pub fn share(&self, tenant: &TenantId) -> Share {
-        Share {
+    pub fn share(&self, tenant: &TenantId) -> FairShare {
+        FairShare {
             weight: self.tenant(tenant).weight,
             finish: self.facts().shares.get(tenant).copied().unwrap_or(0),
         }
@@ -231,7 +231,7 @@ impl State {
             let named = plugin.facts.as_ref().is_some_and(|facts| {
                 facts.name == name && version.is_none_or(|version| facts.version == version)
             });
-            named && !plugin.holders.contains_key(tenant)
+            named && !plugin.owners.contains_key(tenant)
         };
         self.plugins_visible_to(tenant).filter(is_called).collect()
     }

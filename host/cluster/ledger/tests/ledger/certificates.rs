@@ -1,12 +1,12 @@
 //! Revoked certificates and tokens: whom they cover, and what becomes of their workers' tasks.
 
 use aureole_ledger::commands::{
-    DismissMember, NoteMember, NoteReplaced, NoteWorker, RaiseLevel, RecordAct,
+    DismissMember, NoteMember, NoteReplaced, NoteWorker, RaiseLevel, RecordAction,
 };
 use aureole_ledger::limits::{NOTED_WORKERS_MAX, SIGNING_SKEW_MS};
 use aureole_ledger::{
-    Act, CertificateFacts, CertificateId, CertificateOrigin, Command, Denylist, LEVEL, Refusal,
-    Revoked, Seat, State, TokenId, codes,
+    AuditAction, CertificateFacts, CertificateId, CertificateOrigin, Command, Denylist, LEVEL,
+    Refusal, Revoked, Seat, State, TokenId, codes,
 };
 
 use crate::kit::{Ledger, task_id, worker};
@@ -39,14 +39,17 @@ impl Ledger {
         let _ = self.apply(&note.into());
     }
 
-    fn records(&mut self, act: Act, actor: String) {
+    fn records(&mut self, act: AuditAction, actor: String) {
         let at = 1_000;
-        let _ = self.apply(&RecordAct { act, actor, at }.into());
+        let _ = self.apply(&RecordAction { act, actor, at }.into());
     }
 
     fn revokes(&mut self, what: Revoked) {
         let name = String::new();
-        self.records(Act::CertificateRevoked { what, name }, "admin".to_owned());
+        self.records(
+            AuditAction::CertificateRevoked { what, name },
+            "admin".to_owned(),
+        );
     }
 }
 
@@ -91,7 +94,7 @@ fn a_token_takes_along_the_certificates_that_it_gave_under_an_earlier_release() 
     let early = certificate(1, CertificateOrigin::Unstated);
     let name = early.name.clone();
     ledger.records(
-        Act::CertificateSigned { name },
+        AuditAction::CertificateSigned { name },
         format!("join-token:{TOKEN}"),
     );
     ledger.upgrade();

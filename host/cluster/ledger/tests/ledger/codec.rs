@@ -3,15 +3,15 @@
 use std::any::type_name;
 
 use aureole_ledger::commands::{
-    CancelTask, ChangeWebhook, CompleteTask, FailAttempt, RaiseLevel, RecordAct, RenewLeases,
+    CancelTask, ChangeWebhook, CompleteTask, FailAttempt, RaiseLevel, RecordAction, RenewLeases,
     SharedService,
 };
 use aureole_ledger::limits::{COMMAND_BYTES_MAX, RENEWALS_MAX};
 use aureole_ledger::{
-    Acceptance, Act, AttemptRef, CircuitState, Command, CommandError, Completion, DeliveryState,
-    EventKind, Expiry, Failure, LEVEL, Outcome, PluginState, Priority, Problem, Role, Settlement,
-    Stage, State, StateError, TaskKind, TaskState, TenantId, Visibility, WebhookChange, WebhookId,
-    WorkerId,
+    Acceptance, AttemptRef, AuditAction, CircuitState, Command, CommandError, Completion,
+    DeliveryState, EventKind, Expiry, Failure, LEVEL, Outcome, PluginState, Priority, Problem,
+    Role, Settlement, Stage, State, StateError, TaskKind, TaskState, TenantId, Visibility,
+    WebhookChange, WebhookId, WorkerId,
 };
 use serde::de::DeserializeOwned;
 
@@ -40,8 +40,8 @@ fn the_format_of_commands_does_not_change() {
 
 #[test]
 fn the_format_of_acts_does_not_change() {
-    let command = Command::from(RecordAct {
-        act: Act::MemberAdded {
+    let command = Command::from(RecordAction {
+        act: AuditAction::MemberAdded {
             member: 4,
             address: "d:1".to_owned(),
         },
@@ -267,7 +267,7 @@ fn the_number_of_enum_variants_is_pinned_for_each_level() {
     has_variants::<Command>([
         34, 36, 36, 37, 38, 40, 41, 43, 44, 46, 49, 49, 50, 53, 57, 61, 61, 61,
     ]);
-    has_variants::<Act>([
+    has_variants::<AuditAction>([
         12, 13, 13, 13, 13, 13, 13, 13, 13, 13, 14, 14, 15, 17, 17, 21, 21, 22,
     ]);
     has_variants::<Completion>([3; LEVELS]);
@@ -308,14 +308,17 @@ fn a_command_reports_the_level_that_it_needs() {
     assert_eq!(command.level(), 0);
     assert_eq!(Command::from(RaiseLevel { level: 1 }).level(), 1);
     let record = |act| {
-        Command::from(RecordAct {
+        Command::from(RecordAction {
             act,
             actor: "operator".to_owned(),
             at: 1,
         })
     };
-    assert_eq!(record(Act::MemberRemoved { member: 1 }).level(), 0);
-    assert_eq!(record(Act::ArchiveAccepted { mark: None }).level(), 1);
+    assert_eq!(record(AuditAction::MemberRemoved { member: 1 }).level(), 0);
+    assert_eq!(
+        record(AuditAction::ArchiveAccepted { mark: None }).level(),
+        1
+    );
     let change = Command::from(ChangeWebhook {
         webhook: WebhookId::from_bytes([1; 16]),
         tenant: TenantId::default(),

@@ -402,7 +402,7 @@ proptest! {
     fn the_indexes_of_plugins_and_keys_find_what_a_search_of_all_records_finds(steps in steps()) {
         let tenant = TenantId::default();
         play(&steps, |_, _, _, after| {
-            let own = after.plugins().filter(|plugin| plugin.holders.contains_key(&tenant));
+            let own = after.plugins().filter(|plugin| plugin.owners.contains_key(&tenant));
             prop_assert!(after.held(&tenant).eq(own));
             let visible = after.plugins().filter(|plugin| plugin.is_visible_to(&tenant));
             prop_assert!(after.plugins_visible_to(&tenant).eq(visible));

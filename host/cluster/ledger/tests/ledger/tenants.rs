@@ -1,4 +1,4 @@
-//! Tenants, keys, quotas, who sees which plugin, usage and the trail.
+//! Tenants, keys, quotas, who sees which plugin, usage and the audit log.
 
 use std::collections::BTreeSet;
 

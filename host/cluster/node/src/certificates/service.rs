@@ -11,7 +11,7 @@ use async_trait::async_trait;
 use aureole_channels::Channels;
 use aureole_coordinator::{Coordinator, MemberStatus, Requester};
 use aureole_ledger::{
-    Act, CertificateFacts, CertificateId, IdError, REVOCATION_LEVEL, Revoked, State,
+    AuditAction, CertificateFacts, CertificateId, IdError, REVOCATION_LEVEL, Revoked, State,
 };
 use aureole_protocol::internal::v1::certificates_client::CertificatesClient;
 use aureole_protocol::internal::v1::certificates_server::{self, CertificatesServer};
@@ -231,7 +231,7 @@ impl certificates_server::Certificates for CertificatesService {
             let name = known.map_or(&request.name, |it| &it.name).clone();
             let enacted = self
                 .coordinator
-                .enact(Act::CertificateRevoked { what, name }, &actor);
+                .enact(AuditAction::CertificateRevoked { what, name }, &actor);
             enacted.await.map_err(|why| {
                 Status::unavailable(format!(
                     "the revocation was not confirmed, so repeat the command: {why}"

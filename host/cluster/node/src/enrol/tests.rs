@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_ledger::Act;
+use aureole_ledger::AuditAction;
 use aureole_protocol::internal::v1::SignRequest;
 use aureole_protocol::internal::v1::enrol_client::EnrolClient;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -85,10 +85,10 @@ async fn a_worker_and_a_gateway_join_with_a_token_and_keep_their_certificate() {
         assert!(!enrol(&config, "127.0.0.1:1", &token).await.unwrap());
         let name = identity.name().to_string();
         let actor = format!("join-token:{}", token.id());
-        signed.push((actor, Act::CertificateSigned { name }));
+        signed.push((actor, AuditAction::CertificateSigned { name }));
     }
     let acts: Vec<_> = alone.coordinator.read(|state| {
-        let acts = state.unarchived_acts();
+        let acts = state.unarchived_entries();
         acts.map(|entry| (entry.actor.clone(), entry.act.clone()))
             .collect()
     });

@@ -10,7 +10,7 @@ use std::time::{Duration, SystemTime};
 
 use aureole_coordinator::Coordinator;
 use aureole_desk::Desk;
-use aureole_ledger::{Act, RESTORE_LEVEL, State};
+use aureole_ledger::{AuditAction, RESTORE_LEVEL, State};
 use serde::{Deserialize, Serialize};
 
 use super::hold::{Hold, millis};
@@ -167,7 +167,7 @@ async fn carry_out(
     if request.release {
         // Other machines may have been restored after this one.
         let through = millis(SystemTime::now()).max(since.unwrap_or(0));
-        let finished = coordinator.enact(Act::RestoreFinished { through }, ACTOR);
+        let finished = coordinator.enact(AuditAction::RestoreFinished { through }, ACTOR);
         finished.await.map_err(failed)?;
         let _stale = coordinator.caught_up().await;
         hold.end_if_finished(coordinator).await;

@@ -217,7 +217,7 @@ impl<'a> Repeater<'a> {
         let (tenant, actor, now) = (owner.clone(), ACTOR.to_owned(), self.coordinator.now());
         self.coordinator.read(|state| {
             let plugin = state.plugin(&component).filter(|it| !it.is_retired())?;
-            let shown = plugin.holders.get(owner)?;
+            let shown = plugin.owners.get(owner)?;
             match withdrawal {
                 Withdrawal::SharedOnly(.., allowed) => {
                     let visibility = narrowed(shown, allowed, state);
@@ -268,7 +268,7 @@ impl<'a> Repeater<'a> {
     async fn wait_for_archive(&self) -> Result<(), String> {
         let is_full = |state: &State| {
             state.erasures().len() as u64 >= ERASURES_MAX / 2
-                || state.unarchived_acts().count() >= AUDIT_WAITING_MAX / 2
+                || state.unarchived_entries().count() >= AUDIT_WAITING_MAX / 2
         };
         let deadline = Instant::now() + WAIT_MAX;
         while self.coordinator.read(is_full) {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
-use aureole_ledger::{Act, Digest, KeyId, Revoked, State, TenantId, TokenId};
+use aureole_ledger::{AuditAction, Digest, KeyId, Revoked, State, TenantId, TokenId};
 use serde::{Deserialize, Serialize};
 
 const TENANT: &str = "tenant:";
@@ -38,17 +38,17 @@ impl RevokedId {
     }
 
     /// Returns the act that revokes it again; `None` for an API key or a tenant that the ledger lacks.
-    pub(super) fn act(&self, state: &State) -> Option<Act> {
+    pub(super) fn act(&self, state: &State) -> Option<AuditAction> {
         match self.clone() {
-            Self::Key(key) => state.key(&key).map(|_| Act::KeyRevoked { key }),
-            Self::Certificate(what) => Some(Act::CertificateRevoked {
+            Self::Key(key) => state.key(&key).map(|_| AuditAction::KeyRevoked { key }),
+            Self::Certificate(what) => Some(AuditAction::CertificateRevoked {
                 what,
                 name: String::new(),
             }),
             Self::Tenant(tenant) => state
                 .has_tenant(&tenant)
-                .then_some(Act::TenantSuspended { tenant }),
-            Self::VerifyingKey(key) => Some(Act::VerifyingKeyRevoked { key }),
+                .then_some(AuditAction::TenantSuspended { tenant }),
+            Self::VerifyingKey(key) => Some(AuditAction::VerifyingKeyRevoked { key }),
         }
     }
 }

@@ -53,7 +53,7 @@ impl Withdrawal {
         }
         for plugin in state.plugins() {
             let component = plugin.component;
-            for (owner, visibility) in &plugin.holders {
+            for (owner, visibility) in &plugin.owners {
                 if state.plugin_settings(owner, &component).use_only {
                     all.insert(Self::UseOnly(component, owner.clone()));
                 }
@@ -96,7 +96,7 @@ impl Withdrawal {
             Self::Webhook(webhook) => state.webhook(webhook).is_none(),
             Self::Retired(component, owner) => state
                 .plugin(component)
-                .is_none_or(|plugin| !plugin.holders.contains_key(owner)),
+                .is_none_or(|plugin| !plugin.owners.contains_key(owner)),
             Self::Member(id) => !is_member(*id),
             _ => false,
         }

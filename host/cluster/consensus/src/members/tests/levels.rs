@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use aureole_ledger::commands::{ArchiveActs, MarkArchive, RaiseLevel};
+use aureole_ledger::commands::{ArchiveEntries, MarkArchive, RaiseLevel};
 use aureole_ledger::{ArchiveId, ArchiveMark, Command, LEVEL, Outcome, State};
 use aureole_protocol::internal::v1;
 use aureole_protocol::internal::v1::raft_server::{self, RaftServer};
@@ -152,10 +152,10 @@ async fn a_newer_command_is_refused_until_every_member_is_upgraded() {
         "{refused}"
     );
     // Commands that both builds know still work.
-    let known = Command::from(ArchiveActs { through: 0 });
+    let known = Command::from(ArchiveEntries { through: 0 });
     assert_eq!(
         propose(members, &known).await.unwrap(),
-        Outcome::ActsArchived
+        Outcome::EntriesArchived
     );
 
     // The last member comes back with the newer build.

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::tenants::check_weight;
 use super::{Step, within};
 use crate::limits::{SHARES_KEPT, TENANTS_MAX, WEIGHT_DEFAULT};
-use crate::{Lease, Millis, Outcome, Share, State, TenantId};
+use crate::{FairShare, Lease, Millis, Outcome, State, TenantId};
 
 /// Sets a tenant's weight.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,9 +26,9 @@ pub struct SetWeight {
 /// fractions in integer division.
 const SCALE: u64 = 1000;
 
-// === impl Share ===
+// === impl FairShare ===
 
-impl Share {
+impl FairShare {
     /// Returns the virtual time at which the next lease would start.
     pub(crate) fn start(self, virtual_time: u64) -> u64 {
         self.finish.max(virtual_time)

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{Step, within};
-use crate::denylist::{Holders, Removal};
+use crate::denylist::{MemberCertificates, Removal};
 use crate::limits::REVOKED_MAX;
 use crate::{CertificateId, Millis, Outcome, Seat, State};
 
@@ -44,12 +44,12 @@ pub struct NoteReplaced {
 
 impl NoteMember {
     pub(super) fn apply(&self, state: &mut State) -> Step {
-        let holders = &mut state.facts_mut().holders;
-        let shown = holders.members.entry(self.seat).or_default();
+        let certificates = &mut state.facts_mut().member_certificates;
+        let shown = certificates.members.entry(self.seat).or_default();
         shown.insert(self.certificate);
         // Also without a removal here: after a restore, workers may remember one.
         if self.is_added {
-            holders.decide(self.certificate, false, self.now);
+            certificates.decide(self.certificate, false, self.now);
         }
         Ok(Outcome::CertificatesNoted)
     }
@@ -59,14 +59,14 @@ impl NoteMember {
 
 impl DismissMember {
     pub(super) fn apply(&self, state: &mut State) -> Step {
-        let holders = &mut state.facts_mut().holders;
-        let shown = holders.members.remove(&self.seat).unwrap_or_default();
-        let replaced = shown.iter().filter_map(|it| holders.replaced.get(it));
+        let certificates = &mut state.facts_mut().member_certificates;
+        let shown = certificates.members.remove(&self.seat).unwrap_or_default();
+        let replaced = shown.iter().filter_map(|it| certificates.replaced.get(it));
         let mut all = BTreeSet::from_iter(replaced.flatten().chain(&shown).copied());
         // Members may share a certificate, and the others must keep their quorum.
-        all.retain(|it| !holders.members.values().any(|used| used.contains(it)));
+        all.retain(|it| !certificates.members.values().any(|used| used.contains(it)));
         for certificate in all {
-            holders.decide(certificate, true, self.now);
+            certificates.decide(certificate, true, self.now);
         }
         Ok(Outcome::CertificatesNoted)
     }
@@ -76,16 +76,16 @@ impl DismissMember {
 
 impl NoteReplaced {
     pub(super) fn apply(&self, state: &mut State) -> Step {
-        let replaced = &mut state.facts_mut().holders.replaced;
+        let replaced = &mut state.facts_mut().member_certificates.replaced;
         within("renewals by hand", replaced.len() as u64 + 1, REVOKED_MAX)?;
         replaced.insert(self.certificate, self.replaced.clone());
         Ok(Outcome::CertificatesNoted)
     }
 }
 
-// === impl Holders ===
+// === impl MemberCertificates ===
 
-impl Holders {
+impl MemberCertificates {
     /// The new decision is later than the last, even within a millisecond.
     fn decide(&mut self, certificate: CertificateId, holds: bool, now: Millis) {
         let last = self.removals.get(&certificate);

@@ -1,8 +1,8 @@
-//! Forgets spare circuits to make room for new ones, so that junk can neither use up a tenant's
+//! Forgets evictable circuits to make room for new ones, so that junk can neither use up a tenant's
 //! circuits nor fill the disks.
 //!
-//! A circuit is spare until it has a stored proof, its key is published or revoked, or a tenant asks
-//! to keep it. Spare circuits are forgotten only at a limit: rejected ones first, then those that
+//! A circuit is evictable until it has a stored proof, its key is published or revoked, or a tenant asks
+//! to keep it. Evictable circuits are forgotten only at a limit: rejected ones first, then those that
 //! were idle longest. Registering such a circuit again gives it the same id.
 //!
 //! The blobs of a forgotten circuit stay until the next collection. So a tenant may forget bytes
@@ -15,10 +15,10 @@ use serde::{Deserialize, Serialize};
 use super::quotas::quota;
 use super::{Step, within};
 use crate::limits::{
-    CIRCUITS_MAX, CIRCUITS_OF_TENANT_MAX, FORGET_AHEAD_MS, FORGET_BYTES_MIN,
-    FORGET_BYTES_PER_SECOND, SPARE_BYTES_MAX, SPARE_PARAMS_BYTES_MAX, USE_INTERVAL_MS,
+    CIRCUITS_MAX, CIRCUITS_OF_TENANT_MAX, EVICTABLE_BYTES_MAX, EVICTABLE_PARAMS_BYTES_MAX,
+    FORGET_AHEAD_MS, FORGET_BYTES_MIN, FORGET_BYTES_PER_SECOND, USE_INTERVAL_MS,
 };
-use crate::state::{Spare, TenantSpares};
+use crate::state::{Evictable, TenantEvictables};
 use crate::{
     CircuitId, CircuitRecord, CircuitState, Digest, Millis, Outcome, PendingUploads, QuotaItem,
     Refusal, State, TenantId,
@@ -26,7 +26,7 @@ use crate::{
 
 /// Records the size of the blobs that a circuit's preparation stored, and makes room for them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct WeighCircuit {
+pub struct RecordCircuitSize {
     /// The circuit.
     pub circuit: CircuitId,
     /// The size of its canonical bytes and its report.
@@ -54,20 +54,20 @@ struct Load {
     bytes: u64,
 }
 
-// === impl WeighCircuit ===
+// === impl RecordCircuitSize ===
 
-impl WeighCircuit {
-    /// The level that introduced spare circuits.
+impl RecordCircuitSize {
+    /// The level that introduced evictable circuits.
     pub const LEVEL: u32 = 9;
 
     pub(super) fn apply(&self, state: &mut State) -> Step {
         let id = &self.circuit;
         let record = state.circuit(id).ok_or(Refusal::UnknownCircuit(*id))?;
         let tenant = record.tenant.clone();
-        state.update_spare(id, |spare| spare.prepared_bytes = self.bytes);
+        state.update_evictable(id, |evictable| evictable.prepared_bytes = self.bytes);
         let (forgotten, _) = state.to_forget(&tenant, Load::default());
         state.forget_circuits(&tenant, &forgotten, self.now);
-        Ok(Outcome::CircuitWeighed)
+        Ok(Outcome::CircuitSizeRecorded)
     }
 }
 
@@ -77,14 +77,15 @@ impl UseCircuit {
     /// Says whether the command is worth a write to the log.
     pub fn is_needed(&self, state: &State) -> bool {
         let id = &self.circuit;
-        let Some((spare, (record, _))) = state.spare(id).zip(state.ready_circuit(id)) else {
+        let Some((evictable, (record, _))) = state.evictable(id).zip(state.ready_circuit(id))
+        else {
             return false;
         };
         let last = state
-            .spares_of(&record.tenant)
+            .evictables_of(&record.tenant)
             .and_then(|it| it.order.last());
         let goes_last = last.is_some_and(|(_, last)| last == id);
-        self.keep || (!goes_last && self.now.saturating_sub(spare.used_at) >= USE_INTERVAL_MS)
+        self.keep || (!goes_last && self.now.saturating_sub(evictable.used_at) >= USE_INTERVAL_MS)
     }
 
     pub(super) fn apply(&self, state: &mut State) -> Step {
@@ -93,8 +94,8 @@ impl UseCircuit {
             .ready_circuit(id)
             .ok_or(Refusal::UnknownCircuit(*id))?;
         match self.keep {
-            true => state.set_spare(id, None),
-            false => state.update_spare(id, |spare| spare.used_at = self.now),
+            true => state.set_evictable(id, None),
+            false => state.update_evictable(id, |evictable| evictable.used_at = self.now),
         }
         Ok(Outcome::CircuitUsed)
     }
@@ -128,19 +129,23 @@ impl State {
                     1,
                 ),
                 (
-                    QuotaItem::SpareParams,
-                    SPARE_PARAMS_BYTES_MAX,
+                    QuotaItem::EvictableParams,
+                    EVICTABLE_PARAMS_BYTES_MAX,
                     load.params_bytes,
                     params_bytes,
                 ),
                 (
-                    QuotaItem::SpareBytes,
-                    SPARE_BYTES_MAX,
+                    QuotaItem::EvictableBytes,
+                    EVICTABLE_BYTES_MAX,
                     load.bytes,
                     params_bytes,
                 ),
             ];
-            let count = if self.has_spares() { limits.len() } else { 1 };
+            let count = if self.has_evictables() {
+                limits.len()
+            } else {
+                1
+            };
             limits
                 .into_iter()
                 .take(count)
@@ -163,9 +168,11 @@ impl State {
             check(self.load(tenant, more), debt_ms - FORGET_AHEAD_MS)?;
         }
         if forgotten.is_empty() && self.circuit_count() >= CIRCUITS_MAX {
-            // The cluster is full, so the tenant with the most spare circuits makes room.
-            let all = self.spares_by_tenant().map(|(_, spares)| spares);
-            let most = all.max_by_key(|spares| spares.order.len());
+            // The cluster is full, so the tenant with the most evictable circuits makes room.
+            let all = self
+                .evictables_by_tenant()
+                .map(|(_, evictables)| evictables);
+            let most = all.max_by_key(|evictables| evictables.order.len());
             forgotten.extend(self.idle(most).next().map(|(_, id)| id));
         }
         let count = self.circuit_count().saturating_sub(forgotten.len() as u64);
@@ -173,7 +180,7 @@ impl State {
         Ok(forgotten)
     }
 
-    /// Refuses to start a preparation while its tenant's spare circuits take twice their limit.
+    /// Refuses to start a preparation while its tenant's evictable circuits take twice their limit.
     /// A circuit's size is unknown when it is registered, so a queue of preparations can get there.
     ///
     /// # Errors
@@ -186,8 +193,8 @@ impl State {
             .saturating_add(forgotten);
         quota(
             tenant,
-            QuotaItem::SpareBytes,
-            Some(2 * SPARE_BYTES_MAX),
+            QuotaItem::EvictableBytes,
+            Some(2 * EVICTABLE_BYTES_MAX),
             used,
             1,
             0,
@@ -197,31 +204,33 @@ impl State {
     /// Drops circuits, and adds their bytes to the debt of the tenant that needs the room.
     pub(super) fn forget_circuits(&mut self, tenant: &TenantId, ids: &[CircuitId], now: Millis) {
         for id in ids {
-            let bytes = self.spare(id).map_or(0, |spare| spare.bytes());
+            let bytes = self.evictable(id).map_or(0, |evictable| evictable.bytes());
             let took = forgetting_ms(bytes.max(FORGET_BYTES_MIN));
-            let paid_at = &mut self.facts_mut().spares.paid_at;
+            let paid_at = &mut self.facts_mut().evictables.paid_at;
             let paid_at = paid_at.entry(tenant.clone()).or_default();
             *paid_at = now.max(*paid_at).saturating_add(took);
             self.remove_circuit(id);
         }
     }
 
-    /// Makes the circuits spare that nothing has used, when the cluster reaches the level for it.
+    /// Makes the circuits evictable that nothing has used, when the cluster reaches the level for it.
     /// Their sizes are unknown. Default circuits go only with their plugins.
-    pub(super) fn find_spares(&mut self) {
+    pub(super) fn find_evictables(&mut self) {
         let published = self.published_circuits();
         let unused = self
             .circuits()
             .filter(|record| record.task.is_some() && self.is_unused(record, &published));
-        let spare = |record: &CircuitRecord| Spare {
+        let evictable = |record: &CircuitRecord| Evictable {
             is_usable: !matches!(record.state, CircuitState::Rejected(_)),
             used_at: record.registered_at,
             params_bytes: 0,
             prepared_bytes: 0,
         };
-        let found: Vec<_> = unused.map(|record| (record.id, spare(record))).collect();
-        for (id, spare) in found {
-            self.set_spare(&id, Some(spare));
+        let found: Vec<_> = unused
+            .map(|record| (record.id, evictable(record)))
+            .collect();
+        for (id, evictable) in found {
+            self.set_evictable(&id, Some(evictable));
         }
     }
 
@@ -232,9 +241,9 @@ impl State {
         published: &BTreeSet<CircuitId>,
     ) -> bool {
         let may_go = |record: &CircuitRecord| {
-            self.has_spares()
+            self.has_evictables()
                 && !self.has_unfinished_tasks(&record.id)
-                && (self.spare(&record.id).is_some() || self.is_unused(record, published))
+                && (self.evictable(&record.id).is_some() || self.is_unused(record, published))
         };
         let ids = self.circuits_of_plugin(plugin);
         !ids.filter_map(|id| self.circuit(&id)).all(may_go)
@@ -245,8 +254,8 @@ impl State {
         versions.map(|version| version.circuit).collect()
     }
 
-    pub(super) const fn has_spares(&self) -> bool {
-        self.level() >= WeighCircuit::LEVEL
+    pub(super) const fn has_evictables(&self) -> bool {
+        self.level() >= RecordCircuitSize::LEVEL
     }
 
     /// Says whether a circuit has no stored proof, and its key is neither published nor revoked.
@@ -264,36 +273,41 @@ impl State {
     /// which exceeds a limit if too few circuits can go.
     fn to_forget(&self, tenant: &TenantId, more: Load) -> (Vec<CircuitId>, Load) {
         let (mut forgotten, mut load) = (Vec::new(), self.load(tenant, more));
-        for (spare, id) in self.idle(self.spares_of(tenant)) {
+        for (evictable, id) in self.idle(self.evictables_of(tenant)) {
             let too_many = load.circuits > CIRCUITS_OF_TENANT_MAX;
-            let params_too_large = load.params_bytes > SPARE_PARAMS_BYTES_MAX;
-            let too_large = load.bytes > SPARE_BYTES_MAX;
+            let params_too_large = load.params_bytes > EVICTABLE_PARAMS_BYTES_MAX;
+            let too_large = load.bytes > EVICTABLE_BYTES_MAX;
             if !(too_many || params_too_large || too_large) {
                 break;
             }
             if too_many
-                || (params_too_large && spare.params_bytes > 0)
-                || (too_large && spare.bytes() > 0)
+                || (params_too_large && evictable.params_bytes > 0)
+                || (too_large && evictable.bytes() > 0)
             {
                 load.circuits = load.circuits.saturating_sub(1);
-                load.params_bytes = load.params_bytes.saturating_sub(spare.params_bytes);
-                load.bytes = load.bytes.saturating_sub(spare.bytes());
+                load.params_bytes = load.params_bytes.saturating_sub(evictable.params_bytes);
+                load.bytes = load.bytes.saturating_sub(evictable.bytes());
                 forgotten.push(id);
             }
         }
         (forgotten, load)
     }
 
-    /// Returns the spare circuits without unfinished tasks, in the order in which they are forgotten.
-    fn idle(&self, spares: Option<&TenantSpares>) -> impl Iterator<Item = (Spare, CircuitId)> {
-        let all = spares.into_iter().flat_map(|spares| &spares.order);
+    /// Returns the evictable circuits without unfinished tasks, in the order in which they are forgotten.
+    fn idle(
+        &self,
+        evictables: Option<&TenantEvictables>,
+    ) -> impl Iterator<Item = (Evictable, CircuitId)> {
+        let all = evictables
+            .into_iter()
+            .flat_map(|evictables| &evictables.order);
         all.copied()
             .filter(|(_, id)| !self.has_unfinished_tasks(id))
     }
 
     fn load(&self, tenant: &TenantId, more: Load) -> Load {
-        let spares = self.spares_of(tenant);
-        let (params_bytes, bytes) = spares.map_or((0, 0), |it| (it.params_bytes, it.bytes));
+        let evictables = self.evictables_of(tenant);
+        let (params_bytes, bytes) = evictables.map_or((0, 0), |it| (it.params_bytes, it.bytes));
         Load {
             circuits: self.circuits_of(tenant).saturating_add(more.circuits),
             params_bytes: params_bytes.saturating_add(more.params_bytes),
@@ -303,7 +317,7 @@ impl State {
 
     /// Returns how long a tenant needs to pay off the bytes of its forgotten circuits.
     fn debt_ms(&self, tenant: &TenantId, now: Millis) -> Millis {
-        let paid_at = self.facts().spares.paid_at.get(tenant);
+        let paid_at = self.facts().evictables.paid_at.get(tenant);
         paid_at.map_or(0, |paid_at| paid_at.saturating_sub(now))
     }
 }

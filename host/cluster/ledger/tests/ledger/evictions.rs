@@ -1,12 +1,12 @@
 //! Circuits that nothing needs make room for new ones, and their bytes are bounded.
 
 use aureole_ledger::commands::{
-    LeaseTask, PublishVerifyingKey, RaiseLevel, RegisterCircuit, RegisterPlugin, RegisterWeighed,
-    RetirePlugin, RevokeVerifyingKey, SharePlugin, UseCircuit, WeighCircuit,
+    LeaseTask, PublishVerifyingKey, RaiseLevel, RecordCircuitSize, RegisterCircuit, RegisterPlugin,
+    RegisterWeighed, RetirePlugin, RevokeVerifyingKey, SharePlugin, UseCircuit,
 };
 use aureole_ledger::limits::{
-    CIRCUITS_MAX, CIRCUITS_OF_TENANT_MAX, FORGET_AHEAD_MS, FORGET_BYTES_PER_SECOND,
-    PLUGINS_OF_TENANT_MAX, SPARE_BYTES_MAX, SPARE_PARAMS_BYTES_MAX, USE_INTERVAL_MS,
+    CIRCUITS_MAX, CIRCUITS_OF_TENANT_MAX, EVICTABLE_BYTES_MAX, EVICTABLE_PARAMS_BYTES_MAX,
+    FORGET_AHEAD_MS, FORGET_BYTES_PER_SECOND, PLUGINS_OF_TENANT_MAX, USE_INTERVAL_MS,
 };
 use aureole_ledger::{
     AttemptRef, CircuitId, Command, Completion, Digest, LEVEL, Outcome, PendingUploads, QuotaItem,
@@ -193,7 +193,7 @@ fn a_flood_of_large_parameters_stores_a_bounded_amount_and_a_new_circuit_waits_s
         ledger.now += 10;
         match ledger.apply(&weighed(&ledger, number, MIB)) {
             Outcome::Refused(Refusal::Quota { item, retry_ms, .. }) => {
-                assert_eq!(item, QuotaItem::SpareParams);
+                assert_eq!(item, QuotaItem::EvictableParams);
                 wait_ms = wait_ms.max(retry_ms);
             }
             _ => {
@@ -203,7 +203,7 @@ fn a_flood_of_large_parameters_stores_a_bounded_amount_and_a_new_circuit_waits_s
         }
     }
     let forgotten = (ledger.now - start + FORGET_AHEAD_MS) / 1000 * FORGET_BYTES_PER_SECOND;
-    let most = SPARE_PARAMS_BYTES_MAX + forgotten + MIB;
+    let most = EVICTABLE_PARAMS_BYTES_MAX + forgotten + MIB;
     assert!((most - 2 * MIB..=most).contains(&stored), "{stored}");
     assert!((1..=4_000).contains(&wait_ms), "{wait_ms}");
     ledger.now += wait_ms;
@@ -242,9 +242,9 @@ fn prepared_circuits_count_with_their_size_and_queued_preparations_stop_at_twice
             ledger.state.check_preparation_room(&tenant, ledger.now),
             Ok(())
         );
-        let weigh = WeighCircuit {
+        let weigh = RecordCircuitSize {
             circuit: circuit(number),
-            bytes: SPARE_BYTES_MAX / 2,
+            bytes: EVICTABLE_BYTES_MAX / 2,
             now: ledger.now,
         };
         // A leader that missed the answer repeats it.

@@ -1,12 +1,12 @@
-//! The trail of administrative acts: which entries are kept, for how long, and which go to the
+//! The audit log: which entries are kept, for how long, and which go to the
 //! archive.
 
 use aureole_ledger::commands::{
-    ArchiveActs, MarkArchive, PutTenant, RecordAct, RevokeVerifyingKey, TrustWorker,
+    ArchiveEntries, MarkArchive, PutTenant, RecordAction, RevokeVerifyingKey, TrustWorker,
 };
 use aureole_ledger::limits::{AUDIT_KEPT, AUDIT_WAITING_MAX, SUBJECT_BYTES_MAX};
 use aureole_ledger::{
-    Act, ArchiveId, ArchiveMark, Command, Outcome, Quotas, Refusal, State, TenantId, codes,
+    ArchiveId, ArchiveMark, AuditAction, Command, Outcome, Quotas, Refusal, State, TenantId, codes,
 };
 
 use crate::kit::{Ledger, facts, worker};
@@ -36,12 +36,12 @@ fn numbers(ledger: &Ledger) -> Vec<u64> {
 }
 
 fn waiting(ledger: &Ledger) -> usize {
-    ledger.state.unarchived_acts().count()
+    ledger.state.unarchived_entries().count()
 }
 
 fn archive(ledger: &mut Ledger, through: u64) {
-    let outcome = ledger.apply(&ArchiveActs { through }.into());
-    assert_eq!(outcome, Outcome::ActsArchived);
+    let outcome = ledger.apply(&ArchiveEntries { through }.into());
+    assert_eq!(outcome, Outcome::EntriesArchived);
 }
 
 #[test]
@@ -51,9 +51,9 @@ fn an_act_is_kept_until_the_archive_has_it() {
     let all = numbers(&ledger);
     assert_eq!((all.len(), all[0]), (AUDIT_KEPT + 3, 503));
     let newest = ledger.state.audit().next().unwrap();
-    assert!(matches!(newest.act, Act::TenantPut { .. }));
+    assert!(matches!(newest.act, AuditAction::TenantPut { .. }));
     assert_eq!(newest.actor, "operator");
-    let first = ledger.state.unarchived_acts().next().unwrap();
+    let first = ledger.state.unarchived_entries().next().unwrap();
     assert_eq!(first.number, 1);
     archive(&mut ledger, 2);
     let all = numbers(&ledger);
@@ -74,7 +74,7 @@ fn without_an_archive_the_oldest_acts_are_forgotten_at_a_bound() {
     let all = numbers(&ledger);
     assert_eq!((all.len(), all.last()), (AUDIT_WAITING_MAX, Some(&3)));
     let copy = State::decode(&ledger.state.encode().unwrap()).unwrap();
-    assert_eq!(copy.unarchived_acts().count(), AUDIT_WAITING_MAX);
+    assert_eq!(copy.unarchived_entries().count(), AUDIT_WAITING_MAX);
 }
 
 #[test]
@@ -104,8 +104,16 @@ fn revoking_a_key_and_trusting_a_worker_are_audited_once() {
     assert_eq!(
         acts,
         [
-            ("another", ledger.now + 1, &Act::VerifyingKeyRevoked { key }),
-            ("operator", ledger.now, &Act::WorkerTrusted { worker }),
+            (
+                "another",
+                ledger.now + 1,
+                &AuditAction::VerifyingKeyRevoked { key }
+            ),
+            (
+                "operator",
+                ledger.now,
+                &AuditAction::WorkerTrusted { worker }
+            ),
         ]
     );
 }
@@ -114,8 +122,8 @@ fn revoking_a_key_and_trusting_a_worker_are_audited_once() {
 fn a_repeated_audit_entry_is_recorded_once() {
     let mut ledger = Ledger::new();
     let tell = |at, member| {
-        Command::from(RecordAct {
-            act: Act::MemberRemoved { member },
+        Command::from(RecordAction {
+            act: AuditAction::MemberRemoved { member },
             actor: "aureole://c1/admin/alice".to_owned(),
             at,
         })
@@ -128,11 +136,11 @@ fn a_repeated_audit_entry_is_recorded_once() {
         tell(9_001, 2),
         tell(9_001, 3),
     ] {
-        assert_eq!(ledger.apply(&command), Outcome::ActRecorded);
+        assert_eq!(ledger.apply(&command), Outcome::ActionRecorded);
     }
     let copy = State::decode(&ledger.state.encode().unwrap()).unwrap();
     let acts = copy.audit().map(|entry| (entry.at, &entry.act));
-    let removed = |member| Act::MemberRemoved { member };
+    let removed = |member| AuditAction::MemberRemoved { member };
     assert_eq!(
         acts.collect::<Vec<_>>(),
         [
@@ -156,12 +164,12 @@ fn a_repeated_audit_entry_is_recorded_once() {
 fn an_audit_entry_with_an_overlong_address_or_name_is_refused() {
     let mut ledger = Ledger::new();
     let long = "a".repeat(SUBJECT_BYTES_MAX + 1);
-    let added = Act::MemberAdded {
+    let added = AuditAction::MemberAdded {
         member: 4,
         address: long.clone(),
     };
-    for act in [added, Act::CertificateSigned { name: long }] {
-        let command = Command::from(RecordAct {
+    for act in [added, AuditAction::CertificateSigned { name: long }] {
+        let command = Command::from(RecordAction {
             act,
             actor: "operator".to_owned(),
             at: 1,
@@ -192,20 +200,20 @@ fn history_is_in_the_first_archive_until_an_operator_accepts_another() {
         assert_eq!(ledger.state.archive(), Some(known));
     }
     let accept = |mark, at| {
-        Command::from(RecordAct {
-            act: Act::ArchiveAccepted { mark },
+        Command::from(RecordAction {
+            act: AuditAction::ArchiveAccepted { mark },
             actor: "operator".to_owned(),
             at,
         })
     };
     let accepted = accept(Some(mark(2, 0)), 1);
-    assert_eq!(ledger.apply(&accepted), Outcome::ActRecorded);
+    assert_eq!(ledger.apply(&accepted), Outcome::ActionRecorded);
     let _ = ledger.apply(&MarkArchive { mark: mark(2, 1) }.into());
     // Told again, it does not take the mark back.
-    assert_eq!(ledger.apply(&accepted), Outcome::ActRecorded);
+    assert_eq!(ledger.apply(&accepted), Outcome::ActionRecorded);
     let copy = State::decode(&ledger.state.encode().unwrap()).unwrap();
     assert_eq!(copy.archive(), Some(mark(2, 1)));
     assert_eq!(copy.audit().count(), 1);
-    assert_eq!(ledger.apply(&accept(None, 2)), Outcome::ActRecorded);
+    assert_eq!(ledger.apply(&accept(None, 2)), Outcome::ActionRecorded);
     assert_eq!(ledger.state.archive(), None);
 }

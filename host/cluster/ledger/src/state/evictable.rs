@@ -1,5 +1,5 @@
-//! Spare circuits: those that the ledger may forget, because no stored proof and no published or
-//! revoked key needs them. `commands/spares.rs` decides when it does.
+//! Evictable circuits: those that the ledger may forget, because no stored proof and no published or
+//! revoked key needs them. `commands/evictions.rs` decides when it does.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,15 +10,15 @@ use crate::{CircuitId, Millis, TenantId};
 
 /// The replicated part.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SpareFacts {
-    circuits: BTreeMap<CircuitId, Spare>,
+pub(crate) struct EvictableFacts {
+    circuits: BTreeMap<CircuitId, Evictable>,
     /// When each tenant has paid off the bytes of its forgotten circuits, at `FORGET_BYTES_PER_SECOND`.
     pub(crate) paid_at: BTreeMap<TenantId, Millis>,
 }
 
-/// A spare circuit. The order of the first two fields is the order in which circuits are forgotten.
+/// An evictable circuit. The order of the first two fields is the order in which circuits are forgotten.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Spare {
+pub(crate) struct Evictable {
     /// False if the circuit was rejected.
     pub(crate) is_usable: bool,
     /// When it was last registered or used.
@@ -29,35 +29,35 @@ pub(crate) struct Spare {
     pub(crate) prepared_bytes: u64,
 }
 
-/// One tenant's spare circuits. This index is not replicated.
+/// One tenant's evictable circuits. This index is not replicated.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct TenantSpares {
-    pub(crate) order: BTreeSet<(Spare, CircuitId)>,
+pub(crate) struct TenantEvictables {
+    pub(crate) order: BTreeSet<(Evictable, CircuitId)>,
     pub(crate) params_bytes: u64,
     /// Includes the parameters.
     pub(crate) bytes: u64,
 }
 
-/// The indexes of all tenants that have had spare circuits.
+/// The indexes of all tenants that have had evictable circuits.
 #[derive(Clone, Debug, Default)]
-pub(super) struct SpareIndex(BTreeMap<TenantId, TenantSpares>);
+pub(super) struct EvictableIndex(BTreeMap<TenantId, TenantEvictables>);
 
-// === impl Spare ===
+// === impl Evictable ===
 
-impl Spare {
+impl Evictable {
     pub(crate) const fn bytes(&self) -> u64 {
         self.params_bytes.saturating_add(self.prepared_bytes)
     }
 }
 
-// === impl SpareIndex ===
+// === impl EvictableIndex ===
 
-impl SpareIndex {
+impl EvictableIndex {
     pub(super) fn of(facts: &Facts) -> Self {
         let mut index = Self::default();
-        for (id, spare) in &facts.spares.circuits {
+        for (id, evictable) in &facts.evictables.circuits {
             if let Some(record) = facts.circuits.get(id) {
-                index.replace(&record.tenant, *id, None, Some(*spare));
+                index.replace(&record.tenant, *id, None, Some(*evictable));
             }
         }
         index
@@ -67,8 +67,8 @@ impl SpareIndex {
         &mut self,
         tenant: &TenantId,
         id: CircuitId,
-        old: Option<Spare>,
-        new: Option<Spare>,
+        old: Option<Evictable>,
+        new: Option<Evictable>,
     ) {
         let own = self.0.entry(tenant.clone()).or_default();
         if let Some(old) = old {
@@ -87,44 +87,46 @@ impl SpareIndex {
 // === impl State ===
 
 impl State {
-    pub(crate) fn spare(&self, id: &CircuitId) -> Option<Spare> {
-        self.facts.spares.circuits.get(id).copied()
+    pub(crate) fn evictable(&self, id: &CircuitId) -> Option<Evictable> {
+        self.facts.evictables.circuits.get(id).copied()
     }
 
-    pub(crate) fn spares_of(&self, tenant: &TenantId) -> Option<&TenantSpares> {
-        self.spares.0.get(tenant)
+    pub(crate) fn evictables_of(&self, tenant: &TenantId) -> Option<&TenantEvictables> {
+        self.evictables.0.get(tenant)
     }
 
-    pub(crate) fn spares_by_tenant(&self) -> impl Iterator<Item = (&TenantId, &TenantSpares)> {
-        self.spares.0.iter()
+    pub(crate) fn evictables_by_tenant(
+        &self,
+    ) -> impl Iterator<Item = (&TenantId, &TenantEvictables)> {
+        self.evictables.0.iter()
     }
 
-    /// Makes a known circuit spare. With `None`, the circuit is kept for good.
-    pub(crate) fn set_spare(&mut self, id: &CircuitId, new: Option<Spare>) {
+    /// Makes a known circuit evictable. With `None`, the circuit is kept for good.
+    pub(crate) fn set_evictable(&mut self, id: &CircuitId, new: Option<Evictable>) {
         let Some(record) = self.facts.circuits.get(id) else {
             return;
         };
-        let circuits = &mut self.facts.spares.circuits;
+        let circuits = &mut self.facts.evictables.circuits;
         let old = match new {
             Some(new) => circuits.insert(*id, new),
             None => circuits.remove(id),
         };
         if old != new {
-            self.spares.replace(&record.tenant, *id, old, new);
+            self.evictables.replace(&record.tenant, *id, old, new);
         }
     }
 
-    /// Changes a spare circuit. Nothing happens to another one.
-    pub(crate) fn update_spare(&mut self, id: &CircuitId, change: impl FnOnce(&mut Spare)) {
-        if let Some(mut spare) = self.spare(id) {
-            change(&mut spare);
-            self.set_spare(id, Some(spare));
+    /// Changes an evictable circuit. Nothing happens to another one.
+    pub(crate) fn update_evictable(&mut self, id: &CircuitId, change: impl FnOnce(&mut Evictable)) {
+        if let Some(mut evictable) = self.evictable(id) {
+            change(&mut evictable);
+            self.set_evictable(id, Some(evictable));
         }
     }
 
     /// Drops a circuit that has no unfinished tasks.
     pub(crate) fn remove_circuit(&mut self, id: &CircuitId) {
-        self.set_spare(id, None);
+        self.set_evictable(id, None);
         self.facts.readers.with_proofs.remove(id);
         self.catalogue.begin_circuit_change(&self.facts, *id);
         if let Some(record) = self.facts.circuits.remove(id) {

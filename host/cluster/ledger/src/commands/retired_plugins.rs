@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Step;
 use crate::limits::RELEASE_MAX;
-use crate::state::Spare;
+use crate::state::Evictable;
 use crate::{
     CircuitId, CircuitRecord, Digest, Outcome, PluginRecord, PluginState, ROOM_LEVEL, State,
     TaskKind, TenantId,
@@ -104,14 +104,17 @@ impl State {
         let Some(record) = self.circuit(id) else {
             return;
         };
-        if record.task.is_some() && self.spare(id).is_none() && self.is_unused(record, published) {
-            let spare = Spare {
+        if record.task.is_some()
+            && self.evictable(id).is_none()
+            && self.is_unused(record, published)
+        {
+            let evictable = Evictable {
                 is_usable: true,
                 used_at: record.registered_at,
                 params_bytes: 0,
                 prepared_bytes: 0,
             };
-            self.set_spare(id, Some(spare));
+            self.set_evictable(id, Some(evictable));
         }
     }
 
@@ -151,7 +154,7 @@ impl State {
     pub(super) fn forget_plugin(&mut self, component: Digest) {
         let plugin = self.plugin(&component).into_iter();
         let owners: Vec<TenantId> = plugin
-            .flat_map(|plugin| plugin.holders.keys().cloned())
+            .flat_map(|plugin| plugin.owners.keys().cloned())
             .collect();
         for owner in &owners {
             self.leave_plugins(&[component], owner);
