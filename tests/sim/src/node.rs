@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use aureole_ledger::commands::RaiseLevel;
 use aureole_ledger::{
-    Command, Digest, Millis, Outcome, Reading, State, SteadyClock, WorkerId, WorkerView,
+    Command, Digest, LEVEL, Millis, Outcome, Reading, State, SteadyClock, WorkerId, WorkerView,
 };
 
 /// What was applied last, for those who watch.
@@ -43,10 +44,13 @@ impl Node {
     /// Starts one without facts.
     #[must_use]
     pub fn running() -> Self {
-        Self {
+        let mut node = Self {
             up: true,
             ..Self::default()
-        }
+        };
+        // The first command of every new cluster. It always encodes.
+        let _raised = node.apply(&RaiseLevel { level: LEVEL }.into());
+        node
     }
 
     /// Writes a command to the log and applies it.
@@ -54,7 +58,9 @@ impl Node {
     /// # Errors
     /// The command does not encode, which none of a simulation should.
     pub fn apply(&mut self, command: &Command) -> Result<Outcome, String> {
-        let bytes = command.encode().map_err(|error| error.to_string())?;
+        let bytes = command
+            .encode(self.state.level())
+            .map_err(|error| error.to_string())?;
         self.log.push(bytes);
         Ok(self.state.apply(command))
     }

@@ -275,6 +275,7 @@ impl World {
                 task,
                 now: self.now,
                 tenant: TenantId::default(),
+                params_bytes: 0,
             });
             let _ = self.apply(&register, quiet)?;
             let facts = CircuitFacts {
@@ -301,8 +302,12 @@ impl World {
             public_inputs: false,
             created_at: self.now,
             missed: 0,
+            status: None,
         };
-        let create = Command::from(CreateWebhook { webhook });
+        let create = Command::from(CreateWebhook {
+            webhook,
+            actor: None,
+        });
         self.apply(&create, &mut []).map(drop)
     }
 
@@ -333,6 +338,7 @@ impl World {
             now: self.now,
             peak_memory_bytes: None,
             acceptance: Acceptance::none(),
+            processor_ms: None,
         });
         self.apply(&complete, invariants).map(drop)
     }
@@ -401,6 +407,8 @@ impl World {
             tenant: TenantId::new(tenant).unwrap_or_default(),
             deadline,
             input_bytes: 0,
+            labels: Vec::new(),
+            submitter: None,
         });
         self.submissions.insert(task, command);
         task

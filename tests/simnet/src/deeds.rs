@@ -24,6 +24,8 @@ pub(crate) fn command(deed: Deed, now: Millis) -> Command {
             tenant: TenantId::default(),
             deadline: patience.map(|patience| now.saturating_add(patience)),
             input_bytes: 0,
+            labels: Vec::new(),
+            submitter: None,
         }),
         Deed::Cancel(task) => CancelTask { task, now }.into(),
         Deed::Weigh(client, weight) => Command::from(SetWeight {
@@ -78,6 +80,7 @@ fn prepare(step: u8, now: Millis) -> Command {
             now,
             peak_memory_bytes: None,
             acceptance: Acceptance::none(),
+            processor_ms: None,
         }),
     }
 }

@@ -199,6 +199,8 @@ impl Scene {
             now: self.coordinator.now(),
             tenant: TenantId::default(),
             deadline: None,
+            labels: Vec::new(),
+            submitter: None,
         }))
         .await?;
         Ok(task)
@@ -354,6 +356,7 @@ async fn make_ready(coordinator: &Coordinator, facts: CircuitFacts) -> anyhow::R
             now,
             peak_memory_bytes: None,
             acceptance: Acceptance::none(),
+            processor_ms: None,
         }),
     ] {
         let outcome = coordinator.propose(command).await?;

@@ -89,7 +89,7 @@ mod tests {
     #[test]
     fn a_batch_with_a_byte_too_many_is_refused() {
         let command = Command::from(RaiseLevel { level: 1 });
-        let encoded = command.encode().unwrap();
+        let encoded = command.encode(aureole_ledger::LEVEL).unwrap();
         let batch = Batch::of(vec![command], &[encoded]);
         let mut bytes = batch.bytes().to_vec();
         assert_eq!(Batch::decode(&bytes).unwrap(), batch);

@@ -82,7 +82,7 @@ fn register(index: u64, component: &str) -> Entry {
 }
 
 fn batch(command: Command) -> Batch {
-    let encoded = command.encode().unwrap();
+    let encoded = command.encode(aureole_ledger::LEVEL).unwrap();
     Batch::of(vec![command], &[encoded])
 }
 

@@ -2,7 +2,7 @@
 
 use aureole_ledger::commands::{
     CancelTask, ExpireLease, ExpireTask, FailAttempt, LeaseTask, OutgrowWorker, RecordAction,
-    RefuseTask, RegisterWeighed, SubmitAs, SubmitLabelled, SubmitTask,
+    RefuseTask, SubmitTask,
 };
 use aureole_ledger::{
     AuditAction, CircuitId, Command, Completion, Digest, Outcome, Stage, State, TaskId, TaskKind,
@@ -40,8 +40,7 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
             Event::PluginChanged(register.component),
             Event::TaskChanged(register.task),
         ],
-        Command::RegisterCircuit(register)
-        | Command::RegisterWeighed(RegisterWeighed { register, .. }) => {
+        Command::RegisterCircuit(register) => {
             let mut events = vec![Event::TaskChanged(register.task)];
             if let Outcome::CircuitRegistered { circuit, .. } = outcome {
                 events.push(Event::CircuitChanged(*circuit));
@@ -52,23 +51,11 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::LeaseTask(LeaseTask { task, .. })
         | Command::ExpireTask(ExpireTask { task, .. })
         | Command::CancelTask(CancelTask { task, .. }) => vec![Event::TaskChanged(*task)],
-        Command::SubmitLabelled(SubmitLabelled { submit, .. })
-        | Command::SubmitAs(SubmitAs {
-            labelled: SubmitLabelled { submit, .. },
-            ..
-        }) => {
-            vec![Event::TaskChanged(submit.task)]
-        }
         Command::CompleteTask(done) => ended(state, done.task, Some(&done.completion)),
         Command::FailAttempt(FailAttempt { task, .. })
         | Command::ExpireLease(ExpireLease { task, .. })
         | Command::OutgrowWorker(OutgrowWorker { task, .. })
         | Command::RefuseTask(RefuseTask { task, .. }) => ended(state, *task, None),
-        Command::CompleteMeasured(done) => {
-            ended(state, done.complete.task, Some(&done.complete.completion))
-        }
-        Command::FailMeasured(failed) => ended(state, failed.fail.task, None),
-        Command::LoseLease(lost) => ended(state, lost.expired.task, None),
         Command::RetirePlugin(retire) => {
             let mut events = vec![Event::PluginChanged(retire.component)];
             if let Some(plugin) = state.plugin(&retire.component) {
@@ -92,7 +79,6 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         Command::RenewLeases { .. }
         | Command::ForgetTasks { .. }
         | Command::EraseTask { .. }
-        | Command::Audited { .. }
         | Command::NoteHalo2Key { .. }
         | Command::NoteAnonymous { .. }
         | Command::ForgetErased { .. }
@@ -123,11 +109,7 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::NoteMember { .. }
         | Command::DismissMember { .. }
         | Command::NoteReplaced { .. }
-        | Command::ReleaseCircuits { .. }
-        | Command::Unused10(_)
-        | Command::Unused19(_)
-        | Command::Unused20(_)
-        | Command::Unused21(_) => Vec::new(),
+        | Command::ReleaseCircuits { .. } => Vec::new(),
         // The revocation may have failed any number of tasks.
         Command::RevokeVerifyingKey { .. } => vec![Event::Replaced],
     }

@@ -27,6 +27,8 @@ mod proposer;
 mod raft;
 #[cfg(test)]
 mod refusals;
+#[cfg(test)]
+mod released;
 mod rng;
 mod runtime;
 mod snapshot;

@@ -41,7 +41,10 @@ async fn content(dir: &Path) -> Option<Content> {
 /// Appends an entry of some commands.
 async fn append(log: &mut LogStore, index: u64, commands: u64) {
     let commands: Vec<Command> = (0..commands).map(|number| command(index, number)).collect();
-    let encoded: Vec<_> = commands.iter().map(|one| one.encode().unwrap()).collect();
+    let encoded: Vec<_> = commands
+        .iter()
+        .map(|one| one.encode(aureole_ledger::LEVEL).unwrap())
+        .collect();
     let entry = Entry {
         log_id: openraft::testing::log_id::<crate::raft::Types>(1, 1, index),
         payload: EntryPayload::Normal(Batch::of(commands, &encoded)),

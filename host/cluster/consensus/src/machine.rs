@@ -5,10 +5,7 @@ mod holds;
 use std::io;
 use std::sync::Arc;
 
-use aureole_ledger::commands::{
-    CompleteMeasured, CompleteTask, ExpireLease, FailAttempt, FailMeasured, LoseLease,
-    OutgrowWorker, RefuseTask,
-};
+use aureole_ledger::commands::{CompleteTask, ExpireLease, FailAttempt, OutgrowWorker, RefuseTask};
 use aureole_ledger::{Command, Digest, Outcome, State, StateError, TaskId, TaskKind};
 use aureole_store::{TileLog, TileLogError};
 use futures::{Stream, TryStreamExt as _};
@@ -212,19 +209,7 @@ impl Applied {
 fn waiting_for_preparation(state: &State, command: &Command) -> Vec<TaskId> {
     let (Command::CompleteTask(CompleteTask { task, .. })
     | Command::FailAttempt(FailAttempt { task, .. })
-    | Command::CompleteMeasured(CompleteMeasured {
-        complete: CompleteTask { task, .. },
-        ..
-    })
-    | Command::FailMeasured(FailMeasured {
-        fail: FailAttempt { task, .. },
-        ..
-    })
     | Command::ExpireLease(ExpireLease { task, .. })
-    | Command::LoseLease(LoseLease {
-        expired: ExpireLease { task, .. },
-        ..
-    })
     | Command::OutgrowWorker(OutgrowWorker { task, .. })
     | Command::RefuseTask(RefuseTask { task, .. })) = command
     else {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_leadership::Trouble;
-use aureole_ledger::{Command, CommandError, Outcome};
+use aureole_ledger::{Command, CommandError, Outcome, State};
 use futures::FutureExt as _;
 use futures::future::{self, BoxFuture};
 use openraft::errors::{ChangeMembershipError, ClientWriteError, Fatal, ForwardReason};
@@ -98,11 +98,12 @@ impl Proposer {
     }
 
     /// Proposes a command that every member's build knows, and waits until it is committed, on disk and
-    /// applied.
+    /// applied. It loses what [the cluster's level cannot store](Command::for_level).
     ///
     /// # Cancel safety
     /// A proposal whose future is dropped may or may not be committed.
     pub(crate) async fn propose(&self, command: Command) -> Answer {
+        let command = command.for_level(self.group.facts.read(State::level));
         let needed = command.level();
         if self.group.permits(needed).is_err() {
             // A previous leader may have raised the level in an entry that is not applied here yet.
@@ -114,7 +115,8 @@ impl Proposer {
 
     /// Proposes a command without checking the members' levels: the caller has done that.
     pub(crate) async fn write(&self, command: Command) -> Answer {
-        let encoded = command.encode()?;
+        // The level never falls, so every member can read this encoding by the time that it is committed.
+        let encoded = command.encode(self.group.facts.read(State::level))?;
         self.group.may_propose()?;
         let (answer, answered) = oneshot::channel();
         let stopped = || ProposeError::Stopped {
@@ -212,7 +214,7 @@ pub(crate) async fn write_nothing(group: &Group) -> Result<(), ProposeError> {
 
 /// Writes one entry with this command, and waits until it is applied. The caller has checked the cluster's level.
 pub(crate) async fn write_one(group: &Group, command: Command) -> Result<(), ProposeError> {
-    let encoded = command.encode()?;
+    let encoded = command.encode(group.facts.read(State::level))?;
     let pending = begin(group, Batch::of(vec![command], &[encoded])).await?;
     decided(&group.raft, pending).await.map(|_| ())
 }

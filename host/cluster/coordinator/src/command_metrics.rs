@@ -32,21 +32,14 @@ impl CommandSummary {
     /// Notes what a command is about.
     pub(crate) fn of(command: &Command) -> Self {
         match command {
-            Command::SubmitTask { .. }
-            | Command::SubmitLabelled { .. }
-            | Command::SubmitAs { .. } => Self::Submits("prove"),
+            Command::SubmitTask { .. } => Self::Submits("prove"),
             Command::RegisterPlugin { .. } => Self::Submits("inspect"),
-            Command::RegisterCircuit { .. } | Command::RegisterWeighed { .. } => {
-                Self::Submits("prepare")
-            }
+            Command::RegisterCircuit { .. } => Self::Submits("prepare"),
             Command::LeaseTask { .. } => Self::Leases,
             Command::CompleteTask(complete) => Self::Completes(complete.task),
             Command::FailAttempt(fail) => Self::Loses(fail.problem.code.clone()),
-            Command::CompleteMeasured(done) => Self::Completes(done.complete.task),
-            Command::FailMeasured(failed) => Self::Loses(failed.fail.problem.code.clone()),
             Command::OutgrowWorker(outgrow) => Self::Loses(outgrow.problem.code.clone()),
             Command::ExpireLease(expire) => Self::Loses(lapse(expire.reason).to_owned()),
-            Command::LoseLease(lost) => Self::Loses(lapse(lost.expired.reason).to_owned()),
             Command::CancelTask { .. }
             | Command::ExpireTask { .. }
             | Command::RefuseTask { .. }
@@ -136,6 +129,7 @@ mod tests {
             problem: Problem::new(codes::PROOF_INVALID, "the words stay here"),
             retryable: true,
             now: 1,
+            processor_ms: None,
         })
     }
 
@@ -161,6 +155,7 @@ mod tests {
             attempt: 1,
             reason: Expiry::Deadline,
             now: 1,
+            losses_max: None,
         });
         let page = page(&[(failing(), ended(true)), (lapsed, ended(false))]);
         for line in [

@@ -70,6 +70,7 @@ impl Inner {
             problem,
             retryable,
             now,
+            processor_ms: None,
         });
         // If this proposal fails, the lease expires at its deadline.
         if let Err(error) = self.propose(command).await {

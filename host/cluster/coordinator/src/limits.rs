@@ -100,6 +100,10 @@ pub(crate) const AUDITS_APART: u32 = 10;
 /// How long a member may take to send a tile or a checkpoint: fifty KiB over a slow link.
 pub(crate) const LOG_CALL_PATIENCE: Duration = Duration::from_secs(5);
 
+/// How often a new leader looks whether the cluster's level lets it serve workers. Raising the level takes about one
+/// commit, and a worker's `Join` waits much longer.
+pub(crate) const LEVEL_LOOK_EVERY: Duration = Duration::from_millis(20);
+
 /// The planner's shortest sleep. The longest is `Config::tick`, which bounds how much a clock that
 /// jumps, or a missed wake-up, delays a deadline.
 pub(crate) const TICK_MIN: Duration = Duration::from_millis(1);

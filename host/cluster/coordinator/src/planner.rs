@@ -21,10 +21,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_consensus::Founding;
-use aureole_ledger::commands::{LeaseTask, RenewLeases};
+use aureole_ledger::commands::{ExpireLease, LeaseTask, RenewLeases};
 use aureole_ledger::limits::RENEWALS_MAX;
 use aureole_ledger::{
-    AttemptRef, Command, Millis, Outcome, PlanOptions, State, WorkerId, plan_with_parked,
+    AttemptRef, Command, Millis, Outcome, PlanOptions, SERVING_LEVEL, State, WorkerId,
+    plan_with_parked,
 };
 use futures::future::join_all;
 use futures::stream::{FuturesUnordered, StreamExt as _};
@@ -32,7 +33,7 @@ use tokio::task::{JoinHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 
 use crate::inner::Inner;
-use crate::limits::TICK_MIN;
+use crate::limits::{LEVEL_LOOK_EVERY, TICK_MIN};
 use crate::stalls::Round;
 
 /// Leases that are being sent to their workers. The number of leases in the ledger bounds them.
@@ -136,6 +137,11 @@ impl Inner {
 
     /// Takes over the previous leader's leases. Returns false if that is not possible now.
     async fn take_over(self: &Arc<Self>) -> bool {
+        // So no code for workers needs to know a lower level, and a new cluster does all its work at its first one.
+        if self.consensus.permits(SERVING_LEVEL).is_err() {
+            tokio::time::sleep(LEVEL_LOOK_EVERY).await;
+            return false;
+        }
         // Earlier commits must be applied before the leases are read.
         if let Err(error) = self.consensus.linearizable().await {
             tracing::warn!(%error, "a majority has not confirmed this leader yet; trying again");
@@ -232,7 +238,10 @@ impl Inner {
     /// Proposes a command of the plan. True when it changed something.
     async fn carry_out(&self, command: Command) -> bool {
         let command = match command {
-            Command::ExpireLease(expired) => self.lost_lease(expired),
+            Command::ExpireLease(expired) => Command::from(ExpireLease {
+                losses_max: Some(self.config.losses_max),
+                ..expired
+            }),
             other => other,
         };
         match self.propose(command).await {

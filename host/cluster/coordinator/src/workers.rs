@@ -176,11 +176,12 @@ impl WorkersService {
             let now = self.inner.consensus.now();
             let outcome = self
                 .inner
-                .propose(self.inner.lost_lease(ExpireLease {
+                .propose(Command::from(ExpireLease {
                     task,
                     attempt,
                     reason,
                     now,
+                    losses_max: Some(self.inner.config.losses_max),
                 }))
                 .await?;
             tracing::info!(%worker, %task, attempt, ?outcome,
@@ -310,7 +311,7 @@ impl Workers for WorkersService {
                 "another process has joined with the worker id {worker}"
             )));
         }
-        // The worker may have joined before the cluster reached the level that records certificates.
+        // A flood of new names may have pushed the worker's record out of the ledger.
         let noted = self.inner.note_certificate(&worker, certificate).await;
         noted.map_err(|error| self.unavailable(&error))?;
         let (held, mut lost, stale) = self.sort_running(&worker, &running);

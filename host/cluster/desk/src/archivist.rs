@@ -36,7 +36,6 @@ pub use self::service::HistoryService;
 use self::sweep::Sweeper;
 use crate::Desk;
 use crate::history::{UnusableArchive, recognise};
-use crate::level::SERVING_LEVEL;
 
 /// How often finished tasks are moved to the archive.
 const ROUND: Duration = Duration::from_secs(5);
@@ -164,7 +163,7 @@ impl Archiver {
         let Some((term, index)) = coordinator.own_entry() else {
             return;
         };
-        if coordinator.permits(SERVING_LEVEL).is_err() {
+        if coordinator.permits(aureole_ledger::SERVING_LEVEL).is_err() {
             return;
         }
         let copies = self.copies.clone().filter(|_| !desk.history.is_shared());

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use aureole_api::{Problem, ceremony, codes, rest};
-use aureole_ledger::commands::{RegisterCircuit, RegisterWeighed};
+use aureole_ledger::commands::RegisterCircuit;
 use aureole_ledger::{
     CircuitId, CircuitRecord, CircuitState, Digest, Outcome, PluginFacts, PluginRecord,
     PluginState, Role, State,
@@ -149,12 +149,9 @@ impl Desk {
             task,
             now: self.coordinator.now(),
             tenant: caller.tenant.clone(),
-        };
-        let command = RegisterWeighed {
-            register,
             params_bytes: bytes,
         };
-        let outcome = self.propose(command).await;
+        let outcome = self.propose(register).await;
         drop(reservation);
         match outcome? {
             Outcome::CircuitRegistered {

@@ -4,7 +4,7 @@
 //! erased form, and garbage collection removes the blobs that no other task refers to.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_ledger::commands::{self, AuditedChange};
+use aureole_ledger::commands;
 use aureole_ledger::{Millis, Refusal, Role, Submitter, TaskId, TaskKind, TenantId};
 use aureole_store::ArchivedTask;
 use aureole_verbs::{Caller, EraseTask};
@@ -52,9 +52,13 @@ impl Handle<EraseTask> for Desk {
                 return Err(Problem::new(codes::access::FORBIDDEN, detail));
             }
             let (tenant, now) = (found.tenant, self.coordinator.now());
-            let erase = commands::EraseTask { task, tenant, now };
-            self.propose_audited(caller, AuditedChange::EraseTask(erase))
-                .await?;
+            let erase = commands::EraseTask {
+                task,
+                tenant,
+                now,
+                actor: Some(caller.actor()),
+            };
+            let _erased = self.propose(erase).await?;
             tracing::info!(%task, by = %caller.credential, "a task was erased");
         }
         self.task_anywhere(caller, task).await
@@ -79,7 +83,7 @@ impl Desk {
             return Ok(Some(Erasable {
                 is_erased: entry.erased_at.is_some(),
                 is_proof: matches!(entry.record.kind, TaskKind::Prove { .. }),
-                submitter: entry.submitter.map(hex::encode),
+                submitter: entry.record.submitter.map(hex::encode),
                 tenant: entry.record.tenant,
             }));
         }

@@ -256,12 +256,9 @@ fn restore(desk: &Desk) -> Option<Check> {
 
 /// Counts the stopped plugins. It names none, because every tenant can read health.
 fn signers(desk: &Desk) -> Option<Check> {
-    let stopped = desk.coordinator.read(|state| {
-        state
-            .plugins()
-            .filter(|it| desk.signers.stops(state, it))
-            .count()
-    });
+    let stopped = desk
+        .coordinator
+        .read(|state| state.plugins().filter(|it| desk.signers.stops(it)).count());
     let detail = format!(
         "plugins without a trusted signer: {stopped}; `aureole plugin list` shows them as rejected"
     );

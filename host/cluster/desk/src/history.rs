@@ -14,7 +14,6 @@ use std::time::{Duration, Instant};
 
 use aureole_api::{Problem, codes};
 use aureole_coordinator::Coordinator;
-use aureole_ledger::commands::AuditedChange;
 use aureole_ledger::limits::AUDIT_WAITING_MAX;
 use aureole_ledger::{Command, State, TaskId, Visibility};
 use aureole_store::{Archive as _, ArchivedTask, Cache, Retention, SharedArchive, SqliteArchive};
@@ -185,8 +184,11 @@ impl Desk {
 pub(crate) fn admit_act(state: &State, command: &Command) -> Result<(), Problem> {
     let is_limited = match command {
         Command::SharePlugin(share) => share.visibility != Visibility::Private,
-        Command::ConfigurePlugin(_) | Command::RetirePlugin(_) => true,
-        Command::Audited(audited) => !matches!(audited.change, AuditedChange::DeleteWebhook(_)),
+        Command::ConfigurePlugin(_)
+        | Command::RetirePlugin(_)
+        | Command::EraseTask(_)
+        | Command::CreateWebhook(_)
+        | Command::ChangeWebhook(_) => true,
         _ => false,
     };
     if !is_limited || state.unarchived_entries().count() < AUDIT_WAITING_MAX / 2 {

@@ -1,16 +1,14 @@
 //! The lowest level at which a cluster serves callers.
 //!
-//! The desk has no code for lower levels. A new cluster begins at 0, and restored data has the level of its release.
+//! The desk has no code for lower levels. Restored data has the level of its release, and a new cluster has none.
 //! The leader raises either within seconds, unless a coordinator is silent or too old.
 
 use std::time::Duration;
 
 use aureole_api::{Problem, codes};
 use aureole_coordinator::Coordinator;
+use aureole_ledger::SERVING_LEVEL;
 use tokio::time::{Instant, sleep};
-
-/// The level of 0.2.0, the oldest release that may run beside this one.
-pub(crate) const SERVING_LEVEL: u32 = 14;
 
 /// How long a request waits for that level. The leader tries to raise it every 2 s, and the relay waits for 7 s.
 pub(crate) const LEVEL_WAIT: Duration = Duration::from_secs(4);

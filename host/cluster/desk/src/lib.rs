@@ -68,8 +68,7 @@ use aureole_api::{Problem, codes, rest};
 use aureole_coordinator::blobs::{KeyRing, KeysError, Upkeep};
 use aureole_coordinator::receipts::CheckpointSigner;
 use aureole_coordinator::{Coordinator, ProposeError};
-use aureole_ledger::commands::{Audited, AuditedChange};
-use aureole_ledger::{CircuitId, Command, Outcome, Refusal, State, TaskId};
+use aureole_ledger::{CircuitId, Command, Outcome, Refusal, TaskId};
 use aureole_store::{ArchiveError, Depot, DepotError, SharedBlobs};
 use aureole_verbs::{Caller, Perform, Principal, Verb};
 use aureole_webhooks::Dispatcher;
@@ -249,18 +248,6 @@ impl Desk {
                 Err(not_committed(&error))
             }
         }
-    }
-
-    /// Makes a caller's change, with its entry in the audit log.
-    async fn propose_audited(&self, caller: &Caller, change: AuditedChange) -> Result<(), Problem> {
-        let command = self.audited(change, caller.actor());
-        self.propose(command).await.map(drop)
-    }
-
-    /// Returns the command that makes a change and records it.
-    pub fn audited(&self, change: AuditedChange, actor: String) -> Command {
-        let now = self.coordinator.now();
-        Audited { change, actor, now }.at_level(self.coordinator.read(State::level))
     }
 
     /// Converts a failed write into a problem. If the disk is full, it also tells the coordinator.

@@ -27,7 +27,7 @@ impl Handle<ListPlugins> for Desk {
         let records: Vec<PluginRecord> = self.coordinator.read(|state| {
             seen_plugins(state, caller)
                 .into_iter()
-                .map(|plugin| self.signers.judged(state, plugin))
+                .map(|plugin| self.signers.judged(plugin))
                 .collect()
         });
         let mut list = self.plugin_list(caller, &records).await?;
@@ -49,9 +49,7 @@ impl Handle<ListVersions> for Desk {
             let named = one.facts.iter();
             let versions =
                 named.flat_map(|facts| state.plugin_versions(&caller.tenant, &facts.name));
-            versions
-                .map(|plugin| self.signers.judged(state, plugin))
-                .collect()
+            versions.map(|plugin| self.signers.judged(plugin)).collect()
         });
         self.plugin_list(caller, &records).await
     }
@@ -244,7 +242,7 @@ impl Desk {
                     name,
                     version: None,
                 } => state
-                    .default_plugin(&caller.tenant, name, |it| !self.signers.stops(state, it))
+                    .default_plugin(&caller.tenant, name, |it| !self.signers.stops(it))
                     .or_else(|| {
                         state
                             .plugin_versions(&caller.tenant, name)
@@ -254,7 +252,7 @@ impl Desk {
             };
             record
                 .filter(|plugin| sees(caller, plugin))
-                .map(|plugin| self.signers.judged(state, plugin))
+                .map(|plugin| self.signers.judged(plugin))
         });
         found.ok_or_else(|| {
             let detail = match self.is_ambiguous(caller, reference) {

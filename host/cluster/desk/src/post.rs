@@ -8,7 +8,7 @@ use std::sync::Weak;
 use async_trait::async_trait;
 use aureole_api::rest::{self, Timestamp};
 use aureole_coordinator::{Coordinator, Event};
-use aureole_ledger::commands::{Audited, AuditedChange, ChangeWebhook, SettleDelivery};
+use aureole_ledger::commands::{ChangeWebhook, SettleDelivery};
 use aureole_ledger::{
     Digest, Millis, Outcome, Refusal, Settlement, TaskId, WebhookChange, WebhookId,
 };
@@ -117,13 +117,8 @@ impl Outbox for LedgerOutbox {
             tenant,
             change: WebhookChange::Disable,
             now: self.coordinator.now(),
+            actor: Some("cluster".to_owned()),
         };
-        let audited = Audited {
-            now: command.now,
-            change: AuditedChange::ChangeWebhook(command),
-            actor: "cluster".to_owned(),
-        };
-        let command = audited.at_level(self.coordinator.read(aureole_ledger::State::level));
         match self.coordinator.propose(command).await {
             Ok(Outcome::WebhookChanged | Outcome::Refused(Refusal::UnknownWebhook(_))) => Ok(()),
             Ok(other) => Err(format!("{other:?}")),

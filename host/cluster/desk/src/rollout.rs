@@ -138,7 +138,7 @@ impl Desk {
             if let Some(plugin) = state.plugin(component)
                 && state.owns(&caller.tenant, component)
             {
-                view.signers = state.signers(plugin).map(|it| it.to_string()).collect();
+                view.signers = plugin.signers().map(|it| it.to_string()).collect();
             }
             view
         })

@@ -3,7 +3,7 @@
 
 use aureole_api::rest::ComponentSignature;
 use aureole_api::{Problem, codes};
-use aureole_ledger::{Digest, PluginRecord, PluginState, Signer, State};
+use aureole_ledger::{Digest, PluginRecord, PluginState, Signer};
 use ed25519_dalek::{Signature, VerifyingKey};
 
 /// Why a policy for signatures is invalid.
@@ -77,18 +77,18 @@ impl Signers {
     }
 
     /// Says whether a ready plugin has signers, and the configuration trusts none of them.
-    pub(crate) fn stops(&self, state: &State, plugin: &PluginRecord) -> bool {
+    pub(crate) fn stops(&self, plugin: &PluginRecord) -> bool {
         plugin.state == PluginState::Ready
             && plugin.signer.is_some()
-            && self.trusted_signer(state, plugin).is_none()
+            && self.trusted_signer(plugin).is_none()
     }
 
     /// Returns a plugin as callers see it: with its first trusted signer, or rejected for want of one.
     /// The ledger stays as it is, so trusting the key again restores the plugin with all its settings.
-    pub(crate) fn judged(&self, state: &State, plugin: &PluginRecord) -> PluginRecord {
+    pub(crate) fn judged(&self, plugin: &PluginRecord) -> PluginRecord {
         let mut judged = plugin.clone();
-        judged.signer = self.trusted_signer(state, plugin).or(plugin.signer);
-        if let Some(signer) = plugin.signer.filter(|_| self.stops(state, plugin)) {
+        judged.signer = self.trusted_signer(plugin).or(plugin.signer);
+        if let Some(signer) = plugin.signer.filter(|_| self.stops(plugin)) {
             let detail = format!(
                 "its signer {signer} is not among the trusted signers; upload it with a trusted signature, or retire it"
             );
@@ -98,8 +98,8 @@ impl Signers {
         judged
     }
 
-    fn trusted_signer(&self, state: &State, plugin: &PluginRecord) -> Option<Signer> {
-        state.signers(plugin).find(|it| self.trusts(it.as_bytes()))
+    fn trusted_signer(&self, plugin: &PluginRecord) -> Option<Signer> {
+        plugin.signers().find(|it| self.trusts(it.as_bytes()))
     }
 
     fn trusts(&self, signer: &[u8; 32]) -> bool {

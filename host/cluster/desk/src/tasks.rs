@@ -202,16 +202,13 @@ impl Desk {
             tenant: caller.tenant.clone(),
             deadline,
             input_bytes,
+            labels,
+            submitter: Some(self.submitter(caller)),
         };
         // Record the trace before the task is queued, because it may be leased at once.
         self.coordinator
             .follow(fresh, traceparent(&Span::current()));
-        let submit = commands::SubmitAs {
-            labelled: commands::SubmitLabelled { submit, labels },
-            submitter: self.submitter(caller),
-        };
-        let level = self.coordinator.read(aureole_ledger::State::level);
-        let outcome = self.propose(submit.at_level(level)).await;
+        let outcome = self.propose(submit).await;
         drop((reservation, work));
         let task = match outcome {
             Ok(Outcome::TaskSubmitted { task, .. }) => task,

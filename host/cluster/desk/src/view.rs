@@ -189,7 +189,7 @@ impl Desk {
     /// Builds a task's document. It never contains the input.
     pub(crate) async fn task_view(&self, entry: &TaskEntry) -> Result<rest::Task, Problem> {
         let record = &entry.record;
-        let labels = entry.labels.iter().map(|label| {
+        let labels = record.labels.iter().map(|label| {
             let (name, value) = label.parts();
             (name.to_owned(), value.to_owned())
         });
@@ -215,7 +215,7 @@ impl Desk {
             finished_at: record.finished_at.map(rest::Timestamp::from_millis),
             attempts: record.attempts.iter().map(attempt).collect(),
             timings_ms: timings(record),
-            processor_ms: entry.processor_ms,
+            processor_ms: record.processor_ms,
             device: device(record).map(str::to_owned),
             public_inputs: None,
             public_signals: None,

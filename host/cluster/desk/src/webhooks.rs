@@ -1,7 +1,7 @@
 //! Webhooks: create, list, delete, test, rotate secrets, and list or replay deliveries.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_ledger::commands::{self, AuditedChange};
+use aureole_ledger::commands;
 use aureole_ledger::limits::WEBHOOKS_OF_TENANT_MAX;
 use aureole_ledger::{
     Delivery, DeliveryState, EventKind, Failure, Role, Settlement, State, TaskId, WebhookChange,
@@ -52,9 +52,13 @@ impl Handle<CreateWebhook> for Desk {
             public_inputs: request.public_inputs,
             created_at: self.coordinator.now(),
             missed: 0,
+            status: None,
         };
-        let change = AuditedChange::CreateWebhook(commands::CreateWebhook { webhook });
-        self.propose_audited(caller, change).await?;
+        let create = commands::CreateWebhook {
+            webhook,
+            actor: Some(caller.actor()),
+        };
+        let _created = self.propose(create).await?;
         self.reveal_webhook(caller, id)
     }
 }
@@ -91,9 +95,13 @@ impl Handle<DeleteWebhook> for Desk {
         let owner = |state: &State| seen(state, caller, webhook).map(|it| it.tenant.clone());
         // The ledger answers for a webhook that the caller does not see.
         let tenant = (self.coordinator.read(owner)).unwrap_or_else(|_| caller.tenant.clone());
-        let command = commands::DeleteWebhook { webhook, tenant };
-        self.propose_audited(caller, AuditedChange::DeleteWebhook(command))
-            .await
+        let command = commands::DeleteWebhook {
+            webhook,
+            tenant,
+            now: self.coordinator.now(),
+            actor: Some(caller.actor()),
+        };
+        self.propose(command).await.map(drop)
     }
 }
 
@@ -276,9 +284,9 @@ impl Desk {
             tenant: caller.tenant.clone(),
             change,
             now: self.coordinator.now(),
+            actor: Some(caller.actor()),
         };
-        self.propose_audited(caller, AuditedChange::ChangeWebhook(command))
-            .await
+        self.propose(command).await.map(drop)
     }
 
     /// Enforces a tenant's limit on webhooks. A repeated request for an existing webhook passes.

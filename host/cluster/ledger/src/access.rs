@@ -3,21 +3,29 @@
 use std::fmt;
 use std::str::FromStr;
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::IdError;
 
 /// The permissions of an API key. `host/cluster/verbs` says which roles may call each verb.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Encode, Decode,
+)]
 #[serde(rename_all = "snake_case")]
+#[cbor(index_only)]
 pub enum Role {
     /// Runs the cluster: may do everything, including managing tenants and keys.
+    #[n(0)]
     Admin,
     /// Publishes plugins, and uses them.
+    #[n(1)]
     Author,
     /// Uses plugins: submits tasks, checks inputs, takes proofs.
+    #[n(2)]
     Submitter,
     /// Has read-only access to its tenant's resources and history.
+    #[n(3)]
     Auditor,
 }
 

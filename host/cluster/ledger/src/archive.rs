@@ -4,16 +4,20 @@
 //! counter before it removes them. So a database with a lower counter is an older copy without some
 //! of the history.
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::{ArchiveId, State};
 
 /// An archive and the value of its counter.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[cbor(map)]
 pub struct ArchiveMark {
     /// The archive's id.
+    #[n(0)]
     pub archive: ArchiveId,
     /// The counter. It rises whenever records are moved into the archive.
+    #[n(1)]
     pub through: u64,
 }
 
@@ -31,6 +35,6 @@ impl ArchiveMark {
 impl State {
     /// Returns the archive that holds the history; `None` until an archive is marked.
     pub const fn archive(&self) -> Option<ArchiveMark> {
-        self.facts().archive
+        self.facts().storage.archive
     }
 }

@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use crate::limits::{AUDIT_KEPT, AUDIT_WAITING_MAX};
 use crate::{
@@ -12,169 +12,236 @@ use crate::{
 };
 
 /// One act.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct AuditEntry {
     /// The act's position in the audit log, from 1, without gaps.
+    #[n(0)]
     pub number: u64,
     /// When the act was done.
+    #[n(1)]
     pub at: Millis,
     /// The caller: the public part of a key, the subject of a token, or the name in a certificate.
+    #[n(2)]
     pub actor: String,
     /// The affected tenant.
+    #[n(3)]
     pub tenant: TenantId,
     /// The act and its details.
+    #[n(4)]
     pub act: AuditAction,
 }
 
-/// An administrative act. Variants are only ever appended, because the encoding is positional.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// An administrative action.
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub enum AuditAction {
     /// A tenant was made. Below level 17 this also stands for a change.
+    #[n(0)]
     TenantPut {
         /// The tenant's new weight.
+        #[n(0)]
         weight: u32,
         /// The tenant's new quotas.
+        #[n(1)]
         quotas: Quotas,
         /// Whether the tenant is suspended.
+        #[n(2)]
         suspended: bool,
     },
     /// An API key was created.
+    #[n(1)]
     KeyCreated {
         /// The key's public part.
+        #[n(0)]
         key: KeyId,
         /// The key's role.
+        #[n(1)]
         role: Role,
         /// When the key expires, if ever.
+        #[n(2)]
         expires_at: Option<Millis>,
     },
     /// An API key was revoked.
+    #[n(2)]
     KeyRevoked {
         /// The key's public part.
+        #[n(0)]
         key: KeyId,
     },
     /// A plugin was shared, made public, or made private again.
+    #[n(3)]
     PluginShared {
         /// The plugin.
+        #[n(0)]
         component: Digest,
         /// The new sharing.
+        #[n(1)]
         visibility: Visibility,
     },
     /// A plugin was taken out of use.
+    #[n(4)]
     PluginRetired {
         /// The plugin.
+        #[n(0)]
         component: Digest,
     },
     /// A verifying key was revoked. The reason is stored in its revocation.
+    #[n(5)]
     VerifyingKeyRevoked {
         /// Identity of the key.
+        #[n(0)]
         key: Digest,
     },
     /// A worker was trusted again.
+    #[n(6)]
     WorkerTrusted {
         /// The worker.
+        #[n(0)]
         worker: WorkerId,
     },
     /// A coordinator was added to the group, possibly as a learner, or changed its address.
+    #[n(7)]
     MemberAdded {
         /// The member's id.
+        #[n(0)]
         member: u64,
         /// The member's internal address, as host:port.
+        #[n(1)]
         address: String,
     },
     /// A coordinator was taken out of the group.
+    #[n(8)]
     MemberRemoved {
         /// The member's id.
+        #[n(0)]
         member: u64,
     },
     /// Leadership was handed to a coordinator.
+    #[n(9)]
     LeaderMoved {
         /// The new leader's id.
+        #[n(0)]
         member: u64,
     },
     /// A certificate was signed for a process that has a join token.
+    #[n(10)]
     CertificateSigned {
         /// The name in the certificate.
+        #[n(0)]
         name: String,
     },
     /// Unreferenced blobs were removed from the coordinators' disks.
+    #[n(11)]
     BlobsCollected {
         /// The number of removed blobs, each counted on every disk that had it.
+        #[n(0)]
         blobs: u64,
         /// The total size of the removed blobs.
+        #[n(1)]
         bytes: u64,
         /// The number of coordinators that did not start or finish the collection.
+        #[n(2)]
         failed: u32,
     },
     /// The cluster accepted this archive for its history, whatever the previous archive held.
     /// Recording the act is what makes the change.
+    #[n(12)]
     ArchiveAccepted {
         /// The archive and its counter at that time; absent if the cluster now has no archive.
+        #[n(0)]
         mark: Option<ArchiveMark>,
     },
     /// An owner changed its settings of a plugin.
+    #[n(13)]
     PluginConfigured {
         /// The plugin.
+        #[n(0)]
         component: Digest,
         /// The new settings.
+        #[n(1)]
         settings: PluginSettings,
     },
     /// A certificate or a join token was revoked. Recording the act is what makes the change.
+    #[n(14)]
     CertificateRevoked {
         /// The certificate or the token.
+        #[n(0)]
         what: Revoked,
         /// The name in the certificate; empty for a token, or if it is unknown.
+        #[n(1)]
         name: String,
     },
     /// An operator released the credentials that a restore had held. Recording the act is what makes the change.
+    #[n(15)]
     RestoreFinished {
         /// This covers every restore up to this time.
+        #[n(0)]
         through: Millis,
     },
     /// Repeats a suspension after a restore. The audit log gets a [`Self::TenantChanged`] for it.
+    #[n(16)]
     TenantSuspended {
         /// The tenant.
+        #[n(0)]
         tenant: TenantId,
     },
     /// A finished task was erased.
+    #[n(17)]
     TaskErased {
         /// The task.
+        #[n(0)]
         task: TaskId,
     },
     /// A webhook was created. Its URL is left out, because a URL may hold a secret.
+    #[n(18)]
     WebhookCreated {
         /// The webhook.
+        #[n(0)]
         webhook: WebhookId,
     },
     /// A webhook was disabled, enabled, or given a new secret.
+    #[n(19)]
     WebhookChanged {
         /// The webhook.
+        #[n(0)]
         webhook: WebhookId,
         /// The change.
+        #[n(1)]
         change: WebhookChange,
     },
     /// A webhook was deleted.
+    #[n(20)]
     WebhookDeleted {
         /// The webhook.
+        #[n(0)]
         webhook: WebhookId,
     },
     /// A tenant's settings were changed.
+    #[n(21)]
     TenantChanged {
         /// Its settings until then.
+        #[n(0)]
         before: TenantRecord,
         /// Its new settings.
+        #[n(1)]
         after: TenantRecord,
     },
 }
 
 /// The newest acts, up to the ledger's limit, and the acts that are not archived yet.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub(crate) struct AuditLog {
     /// The number of acts so far.
-    count: u64,
+    #[n(0)]
+    pub(crate) count: u64,
     /// The newest acts, oldest first.
-    kept: VecDeque<AuditEntry>,
+    #[n(1)]
+    pub(crate) kept: VecDeque<AuditEntry>,
     /// The number of the last archived act.
-    archived: u64,
+    #[n(2)]
+    pub(crate) archived: u64,
 }
 
 // === impl AuditLog ===

@@ -6,8 +6,9 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
+use crate::codec::is_default;
 use crate::limits::{BILL_DAYS_MAX, BILL_ROWS_MAX};
 use crate::state::CopyOnWrite;
 use crate::{Digest, Millis, Stage, State, TaskId, TaskKind, TaskPhase, TenantId};
@@ -23,57 +24,66 @@ pub const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 pub type BillKey = (TenantId, Option<Digest>);
 
 /// Sums over ended tasks.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct BillTotals {
     /// Proofs that were made.
+    #[cbor(n(0), skip_if = "is_default")]
     pub proofs: u64,
     /// Inspections and preparations that succeeded.
+    #[cbor(n(1), skip_if = "is_default")]
     pub preparations: u64,
     /// Tasks that failed.
+    #[cbor(n(2), skip_if = "is_default")]
     pub failed: u64,
     /// Tasks that were cancelled.
+    #[cbor(n(3), skip_if = "is_default")]
     pub cancelled: u64,
     /// Bytes of the inputs of all those tasks.
+    #[cbor(n(4), skip_if = "is_default")]
     pub input_bytes: u64,
     /// Successful tasks whose processor time is known.
+    #[cbor(n(5), skip_if = "is_default")]
     pub measured: u64,
     /// The processor time of those tasks.
+    #[cbor(n(6), skip_if = "is_default")]
     pub processor_ms: u64,
     /// The processor time of the attempts with which tasks failed.
+    #[cbor(n(7), skip_if = "is_default")]
     pub failed_processor_ms: u64,
-    /// The proofs that a GPU has made. A snapshot has them in [`GpuDays`].
-    #[serde(skip)]
+    /// The proofs that a GPU has made.
+    #[cbor(n(8), skip_if = "is_default")]
     pub gpu: GpuTotals,
 }
 
 /// Sums over the proofs that a GPU has made.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct GpuTotals {
     /// Their number.
+    #[n(0)]
     pub proofs: u64,
     /// The clock time of their stage `Prove`.
+    #[n(1)]
     pub micros: u64,
 }
 
-/// The sums of each day that [`Bills`] has.
-pub(crate) type GpuDays = BTreeMap<u64, CopyOnWrite<BTreeMap<BillKey, GpuTotals>>>;
-
 /// The replicated part.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub(crate) struct Bills {
     /// Every task that ended after this time is counted.
+    #[n(0)]
     pub(crate) since: Millis,
     /// The sums of each day, numbered from the Unix epoch.
-    days: BTreeMap<u64, CopyOnWrite<BTreeMap<BillKey, BillTotals>>>,
-    /// The processor time of ended tasks, until they are forgotten.
-    pub(crate) tasks: BTreeMap<TaskId, u64>,
+    #[n(1)]
+    pub(crate) days: BTreeMap<u64, CopyOnWrite<BTreeMap<BillKey, BillTotals>>>,
 }
 
 /// The rows of some days.
 #[derive(Debug)]
 pub struct BilledDays {
     all: Vec<CopyOnWrite<BTreeMap<BillKey, BillTotals>>>,
-    gpu: Vec<CopyOnWrite<BTreeMap<BillKey, GpuTotals>>>,
 }
 
 // === impl BilledDays ===
@@ -92,21 +102,7 @@ impl BilledDays {
                 sums.entry(key.clone()).or_default().add(totals);
             }
         }
-        for (key, totals) in self.gpu.iter().flat_map(|rows| rows.iter()) {
-            if let Some(sum) = sums.get_mut(key) {
-                sum.gpu.add(*totals);
-            }
-        }
         sums
-    }
-}
-
-// === impl GpuTotals ===
-
-impl GpuTotals {
-    const fn add(&mut self, other: Self) {
-        self.proofs = self.proofs.saturating_add(other.proofs);
-        self.micros = self.micros.saturating_add(other.micros);
     }
 }
 
@@ -123,6 +119,8 @@ impl BillTotals {
             (&mut self.measured, other.measured),
             (&mut self.processor_ms, other.processor_ms),
             (&mut self.failed_processor_ms, other.failed_processor_ms),
+            (&mut self.gpu.proofs, other.gpu.proofs),
+            (&mut self.gpu.micros, other.gpu.micros),
         ] {
             *sum = sum.saturating_add(more);
         }
@@ -167,29 +165,21 @@ impl State {
     /// Returns the rows of some days. It copies only a pointer for each day, so the caller can sum
     /// them after it has released the state.
     pub fn billed_days(&self, days: Range<u64>) -> BilledDays {
-        let kept = self.facts().bills.days.iter();
+        let kept = self.facts().tenants.bills.days.iter();
         let wanted = kept.filter(|(day, _)| days.contains(day));
-        let of_gpus = self.facts().gpu_bills.iter();
-        let of_gpus = of_gpus.filter(|(day, _)| days.contains(day));
         BilledDays {
             all: wanted.map(|(_, rows)| rows.clone()).collect(),
-            gpu: of_gpus.map(|(_, rows)| rows.clone()).collect(),
         }
     }
 
     /// Returns the time after which every ended task is in [`State::bill`].
     pub const fn billed_since(&self) -> Millis {
-        self.facts().bills.since
+        self.facts().tenants.bills.since
     }
 
     /// Returns the first day that has sums.
     pub fn first_billed_day(&self) -> Option<u64> {
-        self.facts().bills.days.keys().next().copied()
-    }
-
-    /// Returns the processor time of the attempt that ended a task, if its worker reported it.
-    pub fn processor_ms(&self, task: &TaskId) -> Option<u64> {
-        self.facts().bills.tasks.get(task).copied()
+        self.facts().tenants.bills.days.keys().next().copied()
     }
 
     /// Counts a task that has just ended.
@@ -224,7 +214,7 @@ impl State {
             _ => totals.failed_processor_ms = processor_ms,
         }
         if self.add_to_bill(id, &totals) {
-            self.facts_mut().bills.tasks.insert(*id, processor_ms);
+            self.update_task(id, |task| task.processor_ms = Some(processor_ms));
         }
     }
 
@@ -242,21 +232,7 @@ impl State {
         let is_plugin = |it: &Digest| self.plugin(it).is_some_and(|it| it.facts.is_some());
         let key = (task.tenant.clone(), component.filter(is_plugin));
         let day = task.finished_at.unwrap_or_default() / DAY_MS;
-        let facts = self.facts_mut();
-        if totals.gpu.proofs > 0 {
-            let rows = facts.gpu_bills.entry(day);
-            let rows = rows.or_insert_with(|| BTreeMap::new().into()).to_mut();
-            rows.entry(key.clone()).or_default().add(totals.gpu);
-        }
-        facts.bills.add(day, key, totals);
-        let first = facts.bills.days.keys().next();
-        while let Some(oldest) = facts
-            .gpu_bills
-            .first_entry()
-            .filter(|it| Some(it.key()) < first)
-        {
-            oldest.remove();
-        }
+        self.facts_mut().tenants.bills.add(day, key, totals);
         true
     }
 }

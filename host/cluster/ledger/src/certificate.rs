@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::limits::SIGNING_SKEW_MS;
@@ -12,66 +13,92 @@ use crate::{CertificateId, Millis, State, TokenId, WorkerId};
 pub const REVOCATION_LEVEL: u32 = 12;
 
 /// What a certificate says about itself, after TLS has verified it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct CertificateFacts {
     /// Its id, which its renewals keep.
+    #[n(0)]
     pub id: CertificateId,
     /// Its name, `aureole://CLUSTER/ROLE/PROCESS`.
+    #[n(1)]
     pub name: String,
     /// How its holder got it.
+    #[n(2)]
     pub origin: CertificateOrigin,
     /// When it was signed.
+    #[n(3)]
     pub signed_at: Millis,
     /// When it expires.
+    #[n(4)]
     pub expires_at: Millis,
     /// The authority that signed it.
+    #[n(5)]
     pub authority: CertificateId,
 }
 
 /// How a process got its first certificate.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub enum CertificateOrigin {
     /// Releases up to 0.1.3 did not write it into the certificate.
+    #[n(0)]
     Unstated,
     /// An operator made it with the authority's key.
+    #[n(1)]
     Operator,
     /// A coordinator signed it for this join token.
-    Token(TokenId),
+    #[n(2)]
+    Token(#[n(0)] TokenId),
 }
 
 /// What an operator can revoke.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(map)]
 pub enum Revoked {
     /// A certificate with its copies and renewals.
-    Certificate(CertificateId),
+    #[n(0)]
+    Certificate(#[n(0)] CertificateId),
     /// A join token, and every certificate that it gave.
-    Token(TokenId),
+    #[n(1)]
+    Token(#[n(0)] TokenId),
 }
 
 /// The certificates with which workers have joined under one name.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub(crate) struct WorkerCertificates {
     /// Oldest first.
+    #[n(0)]
     pub(crate) used: Vec<CertificateFacts>,
     /// Whether the newest worker showed none, because it runs inside a coordinator's process.
+    #[n(1)]
     pub(crate) is_local: bool,
     /// When the record last changed.
+    #[n(2)]
     pub(crate) noted_at: Millis,
 }
 
 /// All that is needed to say whether a certificate is revoked.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[cbor(map)]
 pub struct RevocationList {
     /// An entry is never removed.
+    #[n(0)]
     pub(crate) revoked: BTreeSet<Revoked>,
     /// When a token got a certificate of each name, as the audit log said when the cluster reached this level.
+    #[n(1)]
     pub(crate) early_tokens: BTreeMap<String, Vec<(Millis, TokenId)>>,
 }
 
 /// The replicated facts about certificates.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub(crate) struct Certificates {
+    #[n(0)]
     pub(crate) revocations: RevocationList,
+    #[n(1)]
     pub(crate) workers: BTreeMap<WorkerId, WorkerCertificates>,
 }
 
@@ -135,17 +162,22 @@ impl RevocationList {
 impl State {
     /// Returns the revoked certificates and tokens.
     pub const fn revocation_list(&self) -> &RevocationList {
-        &self.facts().certificates.revocations
+        &self.facts().processes.certificates.revocations
     }
 
     /// Returns the certificate with which a worker of this name joined last.
     pub fn certificate_of(&self, worker: &WorkerId) -> Option<&CertificateFacts> {
-        self.facts().certificates.workers.get(worker)?.current()
+        self.facts()
+            .processes
+            .certificates
+            .workers
+            .get(worker)?
+            .current()
     }
 
     /// Returns each worker's name with each certificate that was used under it.
     pub fn worker_certificates(&self) -> impl Iterator<Item = (&WorkerId, &CertificateFacts)> {
-        let workers = self.facts().certificates.workers.iter();
+        let workers = self.facts().processes.certificates.workers.iter();
         workers.flat_map(|(worker, record)| record.used.iter().map(move |it| (worker, it)))
     }
 

@@ -1,74 +1,37 @@
-//! The compact binary form of commands and states, versioned and bounded.
+//! The binary form of commands and states, versioned and bounded.
 //!
-//! A command is one version byte and its postcard encoding. A state starts with a header: a magic
-//! word, a version and a SHA-256 over the rest, so that a damaged snapshot is refused.
-
-use std::borrow::Cow;
+//! A command is one version byte and its encoding. A state starts with a header: a magic word, a version and a SHA-256
+//! over the rest, so that a damaged snapshot is refused.
+//!
+//! The encoding is CBOR, in which each field and variant has the number of its `n(..)`. A number is never changed or
+//! used again. A new field is an `Option`, or is left out while it [is the default](is_default). So a build with the
+//! field writes the same bytes as one without it, until the cluster's level allows a command to set it.
+//!
+//! Below [`NUMBERED_LEVEL`] the encoding is [`positional`].
 
 use thiserror::Error;
 
 use crate::commands::RaiseLevel;
+use crate::facts::Facts;
+use crate::level::NUMBERED_LEVEL;
 use crate::limits::{COMMAND_BYTES_MAX, FORGET_MAX, RELEASE_MAX, RENEWALS_MAX};
-use crate::state::Facts;
-use crate::{Command, Digest, LEVEL, State};
+use crate::{Command, Digest, LEVEL, State, positional};
 
 /// First byte of an encoded command.
-const COMMAND_VERSION: u8 = 4;
+const COMMAND_VERSION: u8 = 5;
 
 /// First bytes of an encoded state.
 const STATE_MAGIC: [u8; 8] = *b"AURLEDGR";
 
-/// The version of the state's layout, written after the magic word. Each level has its own version,
-/// even if it appends no field. A new enum variant may appear anywhere in the state, so an older
-/// build must refuse the state by its version before it decodes the body.
-const STATE_VERSION: u16 = 24;
-
-/// The difference between a state's version and its level.
-const VERSIONS_BEFORE_LEVELS: u16 = 7;
-
-/// The version of a state whose cluster has level 0. It ends before the archive's mark and the
-/// level.
-const LEVEL_0_VERSION: u16 = 6;
-
-const _: () = assert!(
-    STATE_VERSION as u32 == VERSIONS_BEFORE_LEVELS as u32 + LEVEL,
-    "a new level is a new version of the state: see `lacking` too"
-);
-
-/// The bytes that are missing at the end of a state from an earlier version, in the form that this
-/// version writes for empty values. `None` for an unsupported version.
-const fn lacking(version: u16) -> Option<&'static [u8]> {
-    match version {
-        LEVEL_0_VERSION => Some(&[0; 34]),
-        8 | 9 => Some(&[0; 32]),
-        10 => Some(&[0; 31]),
-        11 => Some(&[0; 30]),
-        12 => Some(&[0; 28]),
-        13 => Some(&[0; 27]),
-        14 => Some(&[0; 24]),
-        15 => Some(&[0; 23]),
-        16 => Some(&[0; 20]),
-        17 => Some(&[0; 17]),
-        18 => Some(&[0; 15]),
-        19 => Some(&[0; 12]),
-        20 => Some(&[0; 6]),
-        21 => Some(&[0; 4]),
-        22 => Some(&[0; 1]),
-        23 | STATE_VERSION => Some(&[]),
-        _ => None,
-    }
+/// Returns the version of a state, which is written after the magic word. Each level has its own, so that an older
+/// build refuses a state as newer before it meets an unknown field or variant. Seven versions came before levels.
+pub(crate) fn state_version(level: u32) -> u16 {
+    u16::try_from(level).unwrap_or(u16::MAX).saturating_add(7)
 }
 
-/// Returns the version to write a state in: the version of its cluster's level. Fields of higher
-/// levels are still empty, so members with an earlier build can read the snapshot.
-fn layout(facts: &Facts) -> u16 {
-    match (facts.level, facts.archive) {
-        (0, None) => LEVEL_0_VERSION,
-        // Level 1 introduced the archive's mark.
-        (level, _) => u16::try_from(level.max(1))
-            .unwrap_or(u16::MAX)
-            .saturating_add(VERSIONS_BEFORE_LEVELS),
-    }
+/// Says whether a field can be left out of the encoding.
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 /// Bytes before the state's body: magic, version, digest.
@@ -180,12 +143,13 @@ impl StateError {
 // === impl Command ===
 
 impl Command {
-    /// Encodes the command for the log.
+    /// Encodes the command for the log of a cluster of this level.
     ///
     /// # Errors
     /// [`CommandError::TooLarge`] and [`CommandError::TooMany`]: the limits of this crate. Checked
     /// before a command is proposed, so that the log never holds one that breaks them.
-    pub fn encode(&self) -> Result<Vec<u8>, CommandError> {
+    /// [`CommandError::Malformed`] if the level's encoding has no place for one of its fields.
+    pub fn encode(&self, level: u32) -> Result<Vec<u8>, CommandError> {
         let (items, max) = match self {
             Self::RenewLeases(renew) => (renew.leases.len(), RENEWALS_MAX),
             Self::ForgetTasks(forget) => (forget.tasks.len(), FORGET_MAX),
@@ -199,12 +163,11 @@ impl Command {
                 max: max as u64,
             });
         }
-        let bytes = postcard::to_vec(&(COMMAND_VERSION, self)).map_err(|error| {
-            CommandError::Malformed {
-                bytes: 0,
-                reason: error.to_string(),
-            }
-        })?;
+        let bytes = match level >= NUMBERED_LEVEL {
+            true => self.numbered(),
+            false => positional::encode_command(self),
+        };
+        let bytes = bytes.map_err(|reason| CommandError::Malformed { bytes: 0, reason })?;
         if bytes.len() > COMMAND_BYTES_MAX {
             return Err(CommandError::TooLarge {
                 bytes: bytes.len() as u64,
@@ -228,17 +191,15 @@ impl Command {
         let (version, body) = bytes
             .split_first()
             .ok_or_else(|| malformed("empty".to_owned()))?;
-        if *version != COMMAND_VERSION {
-            return Err(CommandError::Version {
-                found: *version,
-                known: COMMAND_VERSION,
-            });
-        }
-        let (command, rest) = postcard::take_from_bytes::<Self>(body)
-            .map_err(|error| malformed(error.to_string()))?;
-        if !rest.is_empty() {
-            return Err(malformed(format!("{} bytes follow it", rest.len())));
-        }
+        let command = match *version {
+            COMMAND_VERSION => Self::from_numbered(body),
+            positional::COMMAND_VERSION => positional::decode_command(body),
+            found => {
+                let known = COMMAND_VERSION;
+                return Err(CommandError::Version { found, known });
+            }
+        };
+        let command = command.map_err(malformed)?;
         if let Self::RaiseLevel(RaiseLevel { level: found }) = command
             && found > LEVEL
         {
@@ -246,6 +207,21 @@ impl Command {
             return Err(CommandError::Level { found, known });
         }
         Ok(command)
+    }
+
+    fn numbered(&self) -> Result<Vec<u8>, String> {
+        let mut bytes = vec![COMMAND_VERSION];
+        minicbor::encode(self, &mut bytes).map_err(|error| error.to_string())?;
+        Ok(bytes)
+    }
+
+    fn from_numbered(body: &[u8]) -> Result<Self, String> {
+        let command: Self = minicbor::decode(body).map_err(|error| error.to_string())?;
+        // The decoder skips fields that it does not know. A member that applied the rest would differ from its peers.
+        match command.numbered()?.get(1..) == Some(body) {
+            true => Ok(command),
+            false => Err("it has fields or bytes that this build does not know".to_owned()),
+        }
     }
 }
 
@@ -257,10 +233,10 @@ impl State {
     /// # Errors
     /// [`StateError::Malformed`], which no state of this crate causes.
     pub fn encode(&self) -> Result<Vec<u8>, StateError> {
-        let body = self.body()?;
+        let (version, body) = self.body()?;
         let mut bytes = Vec::with_capacity(HEADER_BYTES + body.len());
         bytes.extend_from_slice(&STATE_MAGIC);
-        bytes.extend_from_slice(&layout(self.facts()).to_be_bytes());
+        bytes.extend_from_slice(&version.to_be_bytes());
         bytes.extend_from_slice(Digest::of(&body).as_bytes());
         bytes.extend_from_slice(&body);
         Ok(bytes)
@@ -287,23 +263,21 @@ impl State {
             return Err(StateError::Damaged { expected, found });
         }
         let version = u16::from_be_bytes(*version);
-        let lacking = lacking(version).ok_or(StateError::Version {
-            found: version,
-            known: STATE_VERSION,
-        })?;
-        let malformed = |reason: String| StateError::Malformed {
+        let known = state_version(LEVEL);
+        let facts = if (state_version(NUMBERED_LEVEL)..=known).contains(&version) {
+            decode_facts(body)
+        } else if let Some(level) = positional::level_of(version) {
+            positional::decode_facts(level, body)
+        } else {
+            return Err(StateError::Version {
+                found: version,
+                known,
+            });
+        };
+        let facts = facts.map_err(|reason| StateError::Malformed {
             bytes: bytes.len() as u64,
             reason,
-        };
-        let body = match lacking {
-            [] => Cow::Borrowed(body),
-            lacking => Cow::Owned([body, lacking].concat()),
-        };
-        let (facts, rest) = postcard::take_from_bytes::<Facts>(&body)
-            .map_err(|error| malformed(error.to_string()))?;
-        if !rest.is_empty() {
-            return Err(malformed(format!("{} bytes follow it", rest.len())));
-        }
+        })?;
         if facts.level > LEVEL {
             return Err(StateError::Level {
                 found: facts.level,
@@ -318,26 +292,27 @@ impl State {
     /// # Errors
     /// [`StateError::Malformed`], which no state of this crate causes.
     pub fn digest(&self) -> Result<Digest, StateError> {
-        Ok(Digest::of(&self.body()?))
+        Ok(Digest::of(&self.body()?.1))
     }
 
-    /// Encodes the facts without the empty fields that the version from [`layout`] lacks. So
-    /// members with older and newer builds compute the same digest.
-    fn body(&self) -> Result<Vec<u8>, StateError> {
-        let body = postcard::to_vec(self.facts());
-        let mut body = body.map_err(|error| StateError::Malformed {
-            bytes: 0,
-            reason: error.to_string(),
-        })?;
-        let empty = lacking(layout(self.facts())).unwrap_or_default();
-        // Otherwise the cut would leave a broken snapshot under a valid digest.
-        if !body.ends_with(empty) {
-            return Err(StateError::Malformed {
-                bytes: body.len() as u64,
-                reason: format!("it has facts that level {} cannot store", self.level()),
-            });
-        }
-        body.truncate(body.len() - empty.len());
-        Ok(body)
+    /// Encodes the facts for the cluster's level, and returns their version too. So members with older and newer
+    /// builds read each other's snapshots, and compute the same digest.
+    fn body(&self) -> Result<(u16, Vec<u8>), StateError> {
+        let encoded = match self.level() >= NUMBERED_LEVEL {
+            true => minicbor::to_vec(self.facts())
+                .map(|body| (state_version(self.level()), body))
+                .map_err(|error| error.to_string()),
+            false => positional::encode_facts(self.facts()),
+        };
+        encoded.map_err(|reason| StateError::Malformed { bytes: 0, reason })
+    }
+}
+
+fn decode_facts(body: &[u8]) -> Result<Facts, String> {
+    let mut decoder = minicbor::Decoder::new(body);
+    let facts = decoder.decode().map_err(|error| error.to_string())?;
+    match body.len() - decoder.position() {
+        0 => Ok(facts),
+        rest => Err(format!("{rest} bytes follow it")),
     }
 }

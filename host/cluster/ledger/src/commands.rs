@@ -12,7 +12,6 @@
 )]
 
 mod attempts;
-mod audited;
 mod ceremony;
 mod certificates;
 mod charges;
@@ -25,7 +24,6 @@ mod fair_shares;
 mod halo2_keys;
 mod log;
 mod markers;
-mod measured;
 mod member_certificates;
 mod offers;
 mod plugins;
@@ -41,26 +39,22 @@ mod trust;
 mod verifying_keys;
 mod webhooks;
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 pub use self::attempts::{
     Acceptance, AttemptRef, CompleteTask, Completion, LeaseTask, RenewLeases,
 };
-pub use self::audited::{Audited, AuditedChange};
 pub use self::ceremony::{KeepCeremony, KeepParams};
 pub use self::certificates::NoteWorker;
-pub use self::circuits::{RegisterCircuit, RegisterWeighed};
+pub use self::circuits::RegisterCircuit;
 pub use self::cluster::{ArchiveEntries, MarkArchive, RaiseLevel, RecordAction};
-pub use self::endings::{
-    ExpireLease, ExpireTask, Expiry, FailAttempt, LoseLease, OutgrowWorker, RefuseTask,
-};
+pub use self::endings::{ExpireLease, ExpireTask, Expiry, FailAttempt, OutgrowWorker, RefuseTask};
 pub use self::erasures::{EraseTask, ForgetErased};
 pub use self::evictions::{RecordCircuitSize, UseCircuit};
 pub use self::fair_shares::SetWeight;
 pub use self::halo2_keys::NoteHalo2Key;
 pub use self::log::NoteAnonymous;
 pub use self::markers::{RecordMarker, SharedService};
-pub use self::measured::{CompleteMeasured, FailMeasured};
 pub use self::member_certificates::{DismissMember, NoteMember, NoteReplaced};
 pub use self::offers::OfferKey;
 pub use self::plugins::{RegisterPlugin, SignPlugin};
@@ -68,40 +62,34 @@ pub use self::restores::{BranchLog, LogBranch};
 pub use self::retired_plugins::{ReleaseCandidate, ReleaseCircuits, ReleasePage};
 pub use self::settings::ConfigurePlugin;
 pub use self::sharing::{RetirePlugin, SharePlugin};
-pub use self::tasks::{
-    CancelTask, ForgetTasks, Idempotency, ReserveWorker, SubmitAs, SubmitLabelled, SubmitTask,
-    Submitter,
-};
+pub use self::tasks::{CancelTask, ForgetTasks, Idempotency, ReserveWorker, SubmitTask, Submitter};
 pub use self::tenants::{CreateKey, PutTenant, RevokeKey};
 pub use self::trust::TrustWorker;
 pub use self::verifying_keys::{PublishVerifyingKey, RevokeVerifyingKey};
 pub use self::webhooks::{
     ChangeWebhook, CreateWebhook, DeleteWebhook, ReplayDelivery, SettleDelivery,
 };
-use crate::{Outcome, Refusal, State};
+use crate::{AuditAction, Millis, Outcome, Refusal, State, TenantId};
 
 /// The result of a command's `apply`. A refusal becomes [`Outcome::Refused`].
 type Step = Result<Outcome, Refusal>;
 
-/// Generates [`Command`] from the list of structs, grouped by the level that introduced them. `at`
-/// names the field with the time of the proposal.
+/// Generates [`Command`] from the list of structs, grouped by the level that introduced them. Each has its number in
+/// the log, which never changes. `at` names the field with the time of the proposal.
 macro_rules! commands {
-    ($(level $level:literal: [$($name:ident $(at $($time:ident).+)?,)*])*) => {
+    ($(level $level:literal: [$($number:literal $name:ident $(at $($time:ident).+)?,)*])*) => {
         /// A change of the replicated state, proposed by the leader.
         ///
-        /// The encoding is positional, so commands and their fields are only ever appended:
-        /// - A new command keeps old logs readable. It is proposed when every member knows it.
-        /// - A new field makes old logs unreadable, and raises the version of encoded commands.
-        /// - A command whose meaning changes becomes a new command. The old one stays as `Old…` for
-        ///   the logs that contain it, and is never proposed. If the fields stay the same, the
-        ///   command's behaviour may depend on the cluster's level instead.
-        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        /// A command may gain a field whose default keeps the command's meaning, so that old logs replay as they did.
+        /// [`Command::level`] must then know the field.
+        #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+        #[cbor(flat)]
         #[allow(
             clippy::large_enum_variant,
             reason = "few live at a time, and the largest is the one that each task ends with"
         )]
         pub enum Command {
-            $($(#[doc = concat!("See `", stringify!($name), "`.")] $name($name),)*)*
+            $($(#[doc = concat!("See `", stringify!($name), "`.")] #[n($number)] $name(#[n(0)] $name),)*)*
         }
 
         $($(impl From<$name> for Command {
@@ -118,14 +106,10 @@ macro_rules! commands {
                 }
             }
 
-            /// Returns the level that introduced the command. A build of a lower level stops at it.
-            pub const fn level(&self) -> u32 {
-                let came_with = match self {
-                    $($(Self::$name(_) => $level,)*)*
-                };
+            /// Returns the level that introduced the command, whatever its fields are.
+            pub(crate) const fn first_level(&self) -> u32 {
                 match self {
-                    Self::RecordAction(record) => record.act.level(),
-                    _ => came_with,
+                    $($(Self::$name(_) => $level,)*)*
                 }
             }
 
@@ -144,112 +128,81 @@ macro_rules! commands {
 
 commands! {
     level 0: [
-        RegisterPlugin at now,
-        RegisterCircuit at now,
-        SubmitTask at now,
-        LeaseTask at now,
-        RenewLeases at now,
-        CompleteTask at now,
-        FailAttempt at now,
-        ExpireLease at now,
-        CancelTask at now,
-        RetirePlugin at now,
-        Unused10,
-        SignPlugin,
-        ExpireTask at now,
-        SetWeight,
-        ReserveWorker,
-        PutTenant at now,
-        CreateKey at key.created_at,
-        RevokeKey at now,
-        SharePlugin at now,
-        Unused19,
-        Unused20,
-        Unused21,
-        CreateWebhook at webhook.created_at,
-        DeleteWebhook,
-        SettleDelivery at now,
-        ReplayDelivery at now,
-        ArchiveEntries,
-        OutgrowWorker at now,
-        RefuseTask at now,
-        ForgetTasks at now,
-        PublishVerifyingKey at now,
-        RevokeVerifyingKey at now,
-        TrustWorker at now,
-        RecordAction,
+        0 RegisterPlugin at now,
+        1 RegisterCircuit at now,
+        2 SubmitTask at now,
+        3 LeaseTask at now,
+        4 RenewLeases at now,
+        5 CompleteTask at now,
+        6 FailAttempt at now,
+        7 ExpireLease at now,
+        8 CancelTask at now,
+        9 RetirePlugin at now,
+        10 SignPlugin,
+        11 ExpireTask at now,
+        12 SetWeight,
+        13 ReserveWorker,
+        14 PutTenant at now,
+        15 CreateKey at key.created_at,
+        16 RevokeKey at now,
+        17 SharePlugin at now,
+        18 CreateWebhook at webhook.created_at,
+        19 DeleteWebhook at now,
+        20 SettleDelivery at now,
+        21 ReplayDelivery at now,
+        22 ArchiveEntries,
+        23 OutgrowWorker at now,
+        24 RefuseTask at now,
+        25 ForgetTasks at now,
+        26 PublishVerifyingKey at now,
+        27 RevokeVerifyingKey at now,
+        28 TrustWorker at now,
+        29 RecordAction,
     ]
     level 1: [
-        MarkArchive,
-        RaiseLevel,
+        30 MarkArchive,
+        31 RaiseLevel,
     ]
     level 3: [
-        ChangeWebhook at now,
+        32 ChangeWebhook at now,
     ]
     level 4: [
-        KeepParams at now,
+        33 KeepParams at now,
     ]
     level 5: [
-        LoseLease at expired.now,
-        BranchLog at now,
+        34 BranchLog at now,
     ]
     level 6: [
-        KeepCeremony at now,
-    ]
-    level 7: [
-        CompleteMeasured at complete.now,
-        FailMeasured at fail.now,
+        35 KeepCeremony at now,
     ]
     level 8: [
-        RecordMarker,
+        36 RecordMarker,
     ]
     level 9: [
-        RegisterWeighed at register.now,
-        RecordCircuitSize at now,
+        37 RecordCircuitSize at now,
     ]
     level 10: [
-        ConfigurePlugin at now,
-        UseCircuit at now,
-        OfferKey at now,
+        38 ConfigurePlugin at now,
+        39 UseCircuit at now,
+        40 OfferKey at now,
     ]
     level 12: [
-        NoteWorker at now,
+        41 NoteWorker at now,
     ]
     level 13: [
-        NoteMember at now,
-        DismissMember at now,
-        NoteReplaced,
+        42 NoteMember at now,
+        43 DismissMember at now,
+        44 NoteReplaced,
     ]
     level 14: [
-        ReleaseCircuits,
-        SubmitLabelled at submit.now,
-        EraseTask at now,
-        ForgetErased at now,
+        45 ReleaseCircuits,
+        46 EraseTask at now,
+        47 ForgetErased at now,
     ]
     level 15: [
-        SubmitAs at labelled.submit.now,
-        Audited at now,
-        NoteHalo2Key,
-        NoteAnonymous,
+        48 NoteHalo2Key,
+        49 NoteAnonymous,
     ]
-}
-
-/// A placeholder for a variant number in the log's format that no release used. It has no values,
-/// so decoding it always fails.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Unused<const NUMBER: u8> {}
-
-type Unused10 = Unused<10>;
-type Unused19 = Unused<19>;
-type Unused20 = Unused<20>;
-type Unused21 = Unused<21>;
-
-// === impl Unused ===
-
-impl<const NUMBER: u8> Unused<NUMBER> {
-    fn apply(self, _: &mut State) -> Step {
-        match self {}
-    }
 }
 
 // === impl State ===
@@ -258,6 +211,15 @@ impl State {
     /// Applies a command.
     pub fn apply(&mut self, command: &Command) -> Outcome {
         command.apply(self).unwrap_or_else(Outcome::Refused)
+    }
+
+    /// Adds an entry to the audit log, if the command has an actor.
+    fn record(&mut self, actor: Option<&str>, tenant: &TenantId, action: AuditAction, now: Millis) {
+        if let Some(actor) = actor {
+            self.facts_mut()
+                .audit_log
+                .add(now, actor, tenant.clone(), action);
+        }
     }
 }
 

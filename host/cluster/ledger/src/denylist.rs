@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::{CertificateFacts, CertificateId, Command, Digest, Millis, RevocationList, State};
@@ -20,20 +21,29 @@ pub struct Denylist {
 }
 
 /// The newest decision on a coordinator's certificate. The later of two wins.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Encode, Decode,
+)]
+#[cbor(map)]
 pub(crate) struct Removal {
+    #[n(0)]
     pub(crate) at: Millis,
     /// False after `aureole cluster add`.
+    #[n(1)]
     pub(crate) holds: bool,
 }
 
 /// The replicated facts about members' certificates and about renewals by hand.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub(crate) struct MemberCertificates {
     /// The certificates that each member has shown.
+    #[n(0)]
     pub(crate) members: BTreeMap<Seat, BTreeSet<CertificateId>>,
+    #[n(1)]
     pub(crate) removals: BTreeMap<CertificateId, Removal>,
     /// The certificates that each one has replaced.
+    #[n(2)]
     pub(crate) replaced: BTreeMap<CertificateId, Vec<CertificateId>>,
 }
 
@@ -98,19 +108,24 @@ impl State {
     pub fn denylist(&self) -> Denylist {
         Denylist {
             revocations: self.revocation_list().clone(),
-            removals: self.facts().member_certificates.removals.clone(),
+            removals: self.facts().processes.member_certificates.removals.clone(),
         }
     }
 
     /// As [`Denylist::is_removed`], without a copy of the list.
     pub fn is_removed(&self, certificate: CertificateId) -> bool {
-        let removal = self.facts().member_certificates.removals.get(&certificate);
+        let removal = self
+            .facts()
+            .processes
+            .member_certificates
+            .removals
+            .get(&certificate);
         removal.is_some_and(|it| it.holds)
     }
 
     /// Returns the certificates of the members that were removed, and not added again.
     pub fn removed_certificates(&self) -> impl Iterator<Item = CertificateId> {
-        let removals = self.facts().member_certificates.removals.iter();
+        let removals = self.facts().processes.member_certificates.removals.iter();
         removals.filter_map(|(certificate, removal)| removal.holds.then_some(*certificate))
     }
 
@@ -132,12 +147,17 @@ impl State {
 
     /// Returns the certificates that each member has shown, until the member is dismissed.
     pub const fn member_certificates(&self) -> &BTreeMap<Seat, BTreeSet<CertificateId>> {
-        &self.facts().member_certificates.members
+        &self.facts().processes.member_certificates.members
     }
 
     /// Returns the certificates that this one has replaced, if a leader has seen it.
     pub fn replaced_by(&self, certificate: CertificateId) -> &[CertificateId] {
-        let replaced = self.facts().member_certificates.replaced.get(&certificate);
+        let replaced = self
+            .facts()
+            .processes
+            .member_certificates
+            .replaced
+            .get(&certificate);
         replaced.map_or(&[], Vec::as_slice)
     }
 }

@@ -6,6 +6,7 @@
 
 mod threads;
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::limits::{
@@ -16,26 +17,35 @@ use crate::{CircuitId, Millis, Stage, State, TaskKind, TaskRecord, Timings};
 
 /// Measurements of a circuit's proofs in this cluster, as moving averages over about the newest
 /// `SAMPLES_MAX`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct Measured {
     /// Proofs that were counted.
+    #[n(0)]
     pub proofs: u32,
     /// Microseconds that proving takes on one thread.
+    #[n(1)]
     pub prove_us: u64,
     /// Microseconds to compute and check the witness. Both steps are single-threaded.
+    #[n(2)]
     pub witness_us: u64,
     /// Microseconds of making the keys; 0 when it was not reported.
+    #[n(3)]
     pub keygen_us: u64,
     /// The highest peak memory of an attempt, decaying slowly; 0 when it was not reported.
+    #[n(4)]
     pub peak_memory_bytes: u64,
 }
 
 /// How fast this cluster's workers are, over all circuits.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[cbor(map)]
 pub struct ProvingSpeed {
     /// Proofs that were counted.
+    #[n(0)]
     pub proofs: u32,
     /// Nanoseconds that one unit of `CircuitFacts::work` takes on one thread.
+    #[n(1)]
     pub unit_nanos: u64,
 }
 
@@ -243,7 +253,7 @@ impl State {
             (TaskKind::Prove { .. }, predicted) => predicted,
             (TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. }, _) => u64::MAX,
         };
-        let needed = self.needed(&task.id).map(|needed| needed.min(most));
+        let needed = task.needed_bytes.map(|needed| needed.min(most));
         needed.map_or(need, |needed| MemoryNeed {
             bytes: need.bytes.max(needed),
             least: need.least.max(needed),

@@ -271,7 +271,7 @@ fn wait(state: &State, now: Millis, task: &TaskRecord) -> Option<Wait> {
     }
     (not_before > now).then(|| Wait::BackOff {
         until: not_before,
-        strikes: task.strikes + state.losses(&task.id),
+        strikes: task.strikes + task.losses,
     })
 }
 

@@ -7,7 +7,8 @@ use std::fmt;
 use std::str::FromStr;
 
 pub use aureole_receipts::Digest;
-use aureole_receipts::{TextError, fixed_bytes};
+use aureole_receipts::{TextError, cbor_bytes, fixed_bytes};
+use minicbor::{Decode, Decoder, Encode, decode};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use sha2::{Digest as _, Sha256};
 use thiserror::Error;
@@ -116,6 +117,17 @@ fixed_bytes! {
     TokenId, 8, ""
 }
 
+cbor_bytes!(
+    KeyId,
+    TaskId,
+    CircuitId,
+    WebhookId,
+    ArchiveId,
+    Signer,
+    CertificateId,
+    TokenId
+);
+
 // === impl TokenId ===
 
 impl TokenId {
@@ -157,8 +169,9 @@ impl CircuitId {
 }
 
 /// A worker's name, chosen by its operator and unique in the cluster.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Encode)]
 #[serde(transparent)]
+#[cbor(transparent)]
 pub struct WorkerId(String);
 
 // === impl WorkerId ===
@@ -196,6 +209,12 @@ impl FromStr for WorkerId {
 
     fn from_str(text: &str) -> Result<Self, IdError> {
         Self::new(text)
+    }
+}
+
+impl<C> Decode<'_, C> for WorkerId {
+    fn decode(decoder: &mut Decoder<'_>, _: &mut C) -> Result<Self, decode::Error> {
+        Self::new(decoder.str()?).map_err(decode::Error::message)
     }
 }
 

@@ -2,12 +2,14 @@
 
 use std::fmt;
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 /// One label, as `name=value`. A name has no `=`. It may be personal data, so its `Debug` form
 /// hides it.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[serde(transparent)]
+#[cbor(transparent)]
 pub struct Label(String);
 
 // === impl Label ===

@@ -4,13 +4,20 @@
 //! version supports commands up to a level, and the cluster has the lowest level of its members
 //! when it was last raised. Commands above the cluster's level are never proposed.
 
-use crate::{ArchiveMark, AuditAction, PluginSettings, REVOCATION_LEVEL, State};
+use crate::commands::{ChangeWebhook, CreateWebhook, DeleteWebhook, EraseTask, RecordCircuitSize};
+use crate::{
+    ArchiveMark, AuditAction, BILL_LEVEL, Command, PluginSettings, REVOCATION_LEVEL, Stage, State,
+};
 
-/// The level of this build. It rises with a release that adds a command, an act or another variant
-/// inside a command, or a field of the state, or that changes what a command does. The first
-/// release has 2. A new cluster has 0 until all its members have told the leader their build's
-/// level.
-pub const LEVEL: u32 = 17;
+/// The level of this build. It rises with a release that adds a command, or a field or a variant
+/// inside a command or a record, or that changes what a command does. The first
+/// release has 2. An empty ledger has 0, because old logs replay from there. A new cluster's first
+/// command raises it.
+pub const LEVEL: u32 = 18;
+
+/// The level of 0.2.0, the oldest release that may run beside this one. Below it a leader serves neither callers nor
+/// workers, so only the ledger has code for lower levels, to replay their logs.
+pub const SERVING_LEVEL: u32 = 14;
 
 /// The level from which an operator can finish a restore.
 pub const RESTORE_LEVEL: u32 = 13;
@@ -28,6 +35,60 @@ pub const GPU_LEVEL: u32 = 16;
 
 /// The level from which the audit log says which of a tenant's settings changed.
 pub(crate) const CHANGES_LEVEL: u32 = 17;
+
+/// The level from which commands and snapshots are encoded with field numbers.
+pub(crate) const NUMBERED_LEVEL: u32 = 18;
+
+/// The level from which a lost worker is no strike against its task.
+const LOSSES_LEVEL: u32 = 5;
+
+// === impl Command ===
+
+impl Command {
+    /// Returns the level that the command needs with the fields that it uses. A build of a lower level stops at it.
+    pub fn level(&self) -> u32 {
+        let of_fields = match self {
+            Self::RecordAction(record) => record.act.level(),
+            Self::SubmitTask(submit) if submit.submitter.is_some() => AUDITED_LEVEL,
+            Self::SubmitTask(submit) if !submit.labels.is_empty() => ROOM_LEVEL,
+            Self::CompleteTask(done) if done.timings.contains_key(&Stage::Gpu) => GPU_LEVEL,
+            Self::CompleteTask(done) if done.processor_ms.is_some() => BILL_LEVEL,
+            Self::FailAttempt(fail) if fail.processor_ms.is_some() => BILL_LEVEL,
+            Self::ExpireLease(expire) if expire.losses_max.is_some() => LOSSES_LEVEL,
+            Self::RegisterCircuit(register) if register.params_bytes > 0 => {
+                RecordCircuitSize::LEVEL
+            }
+            Self::EraseTask(EraseTask { actor: Some(_), .. })
+            | Self::CreateWebhook(CreateWebhook { actor: Some(_), .. })
+            | Self::ChangeWebhook(ChangeWebhook { actor: Some(_), .. })
+            | Self::DeleteWebhook(DeleteWebhook { actor: Some(_), .. }) => AUDITED_LEVEL,
+            _ => 0,
+        };
+        self.first_level().max(of_fields)
+    }
+
+    /// Leaves out what a cluster of this level cannot store, and no caller has asked for. So the command still works
+    /// beside a member of 0.2.0.
+    #[must_use]
+    pub fn for_level(mut self, level: u32) -> Self {
+        match &mut self {
+            Self::CompleteTask(done) if level < GPU_LEVEL => {
+                done.timings.remove(&Stage::Gpu);
+            }
+            _ if level >= AUDITED_LEVEL => {}
+            Self::SubmitTask(submit) => submit.submitter = None,
+            Self::EraseTask(EraseTask { actor, .. })
+            | Self::CreateWebhook(CreateWebhook { actor, .. })
+            | Self::ChangeWebhook(ChangeWebhook { actor, .. }) => *actor = None,
+            Self::DeleteWebhook(delete) => {
+                delete.actor = None;
+                delete.now = 0;
+            }
+            _ => {}
+        }
+        self
+    }
+}
 
 // === impl ArchiveMark ===
 

@@ -188,7 +188,12 @@ impl<'a> Round<'a> {
     /// Skips the next task and the rest of its lane. If this task needs more than the others in its
     /// lane, skips only this task.
     fn pass(&self, queue: &mut FairQueue<'_>, next: Candidate, holds_for_lane: bool) {
-        match holds_for_lane && self.state.needed(&next.key.task).is_none() {
+        match holds_for_lane
+            && self
+                .state
+                .task(&next.key.task)
+                .is_none_or(|task| task.needed_bytes.is_none())
+        {
             true => queue.block(next.lane),
             false => queue.skip(),
         }
@@ -198,7 +203,7 @@ impl<'a> Round<'a> {
     /// larger worker to join, and for the previous leader's workers to return. A proof keeps
     /// waiting, because a large enough worker existed when it was admitted.
     fn refuse(&self, task: &TaskRecord, demand: &Demand<'_>) -> Option<Command> {
-        self.state.needed(&task.id)?;
+        task.needed_bytes?;
         let outgrown_at = task.attempts.last()?.ended_at?;
         let may_join = self.now.saturating_sub(outgrown_at) < LARGER_WORKER_WAIT_MS;
         let may_return = self.now.saturating_sub(self.leads_since) < WORKER_RETURN_MS;
@@ -287,6 +292,7 @@ fn expirations(state: &State, now: Millis) -> Vec<Command> {
                 attempt,
                 reason,
                 now,
+                losses_max: None,
             })
         });
     let tasks = state

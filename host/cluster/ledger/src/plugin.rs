@@ -3,73 +3,109 @@
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
+use crate::codec::is_default;
 use crate::limits::{NAME_BYTES_MAX, VERSION_BYTES_MAX};
 use crate::{CircuitId, Digest, Millis, Problem, Signer, TaskId, TenantId};
 
 /// An uploaded component.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct PluginRecord {
     /// The component's bytes in the depot; also the plugin's identity.
+    #[n(0)]
     pub component: Digest,
     /// How many bytes the component has.
+    #[n(1)]
     pub bytes: u64,
     /// When the component was first registered.
+    #[n(2)]
     pub registered_at: Millis,
     /// The inspection task. The ledger may have dropped it since.
+    #[n(3)]
     pub task: TaskId,
     /// The plugin's state.
+    #[n(4)]
     pub state: PluginState,
     /// The result of the inspection; absent until an inspection has succeeded.
+    #[n(5)]
     pub facts: Option<PluginFacts>,
     /// The first publisher that signed the component.
+    #[n(6)]
     pub signer: Option<Signer>,
     /// The owners: tenants that uploaded the component, each with its own sharing. Never empty.
+    #[n(7)]
     pub owners: BTreeMap<TenantId, Visibility>,
+    /// The publishers that signed it after the first one, oldest first.
+    #[cbor(n(8), skip_if = "is_default")]
+    pub later_signers: Vec<Signer>,
+    /// Whether its leaves in the log of proofs hide the digests of its proofs.
+    #[cbor(n(9), skip_if = "is_default")]
+    pub is_anonymous: bool,
+    /// By owner: when the owner last retired the plugin, and how it was shared until then. Those tenants may still
+    /// read the circuits of that time.
+    #[cbor(n(10), skip_if = "is_default")]
+    pub retirements: BTreeMap<TenantId, (Millis, Visibility)>,
 }
 
 /// Which other tenants may use a plugin.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub enum Visibility {
     /// No other tenant.
     #[default]
+    #[n(0)]
     Private,
     /// Some tenants; at most `SHARED_WITH_MAX`.
-    Shared(BTreeSet<TenantId>),
+    #[n(1)]
+    Shared(#[n(0)] BTreeSet<TenantId>),
     /// All tenants.
+    #[n(2)]
     Public,
 }
 
 /// The state of a plugin.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub enum PluginState {
     /// Its inspection is queued or running.
+    #[n(0)]
     Inspecting,
     /// It may be used.
+    #[n(1)]
     Ready,
     /// The inspection refused it. Registering it again inspects it again.
-    Rejected(Problem),
+    #[n(2)]
+    Rejected(#[n(0)] Problem),
     /// Its owner took it out of use: no new task starts, but tasks submitted earlier still finish.
     /// Registering it again brings it back.
+    #[n(3)]
     Retired {
         /// When the plugin was retired.
+        #[n(0)]
         at: Millis,
     },
 }
 
 /// What the inspection of a plugin found.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct PluginFacts {
     /// The plugin's own name, `[a-z0-9-]{1,63}`.
+    #[n(0)]
     pub name: String,
     /// The plugin's own version.
+    #[n(1)]
     pub version: String,
     /// The description as JSON, in the depot.
+    #[n(2)]
     pub description: Digest,
     /// The default parameters as canonical JSON, in the depot.
+    #[n(3)]
     pub default_params: Option<Digest>,
     /// The circuit that the default parameters give.
+    #[n(4)]
     pub default_circuit: Option<CircuitId>,
 }
 
@@ -88,6 +124,23 @@ impl Visibility {
 // === impl PluginRecord ===
 
 impl PluginRecord {
+    /// Makes the record of a component that was never seen. It still lacks its size and its owner.
+    pub(crate) const fn new(component: Digest, inspection: TaskId, now: Millis) -> Self {
+        Self {
+            component,
+            bytes: 0,
+            registered_at: now,
+            task: inspection,
+            state: PluginState::Inspecting,
+            facts: None,
+            signer: None,
+            owners: BTreeMap::new(),
+            later_signers: Vec::new(),
+            is_anonymous: false,
+            retirements: BTreeMap::new(),
+        }
+    }
+
     /// Says whether a tenant may know of the plugin and use it.
     pub fn is_visible_to(&self, tenant: &TenantId) -> bool {
         self.owners.contains_key(tenant) || self.sharers(tenant).next().is_some()
@@ -100,6 +153,11 @@ impl PluginRecord {
     ) -> impl Iterator<Item = &'a TenantId> {
         let owners = self.owners.iter();
         owners.filter_map(move |(holder, shared)| shared.includes(tenant).then_some(holder))
+    }
+
+    /// Returns the publishers that signed the plugin, oldest first.
+    pub fn signers(&self) -> impl Iterator<Item = Signer> {
+        self.signer.iter().chain(&self.later_signers).copied()
     }
 
     /// Says whether the plugin is retired.

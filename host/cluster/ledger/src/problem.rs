@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::Digest;
@@ -64,16 +65,21 @@ pub mod codes {
 }
 
 /// Why something failed. Text is cut to the limits of this crate when it is made, never refused.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
+#[cbor(map)]
 pub struct Problem {
     /// Stable code of the table in `host/api`.
+    #[n(0)]
     pub code: String,
     /// One sentence for people, in terms of the item, its value and its limit.
+    #[n(1)]
     pub detail: String,
     /// JSON pointer into the input or the parameters.
+    #[n(2)]
     pub path: Option<String>,
     /// A longer report, in the depot: which gates, lookups and copies an input breaks. It never
     /// contains a value.
+    #[n(3)]
     pub report: Option<Digest>,
 }
 

@@ -1,5 +1,6 @@
 //! A tenant's quotas and usage: tasks, bytes and core-seconds.
 
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::{Lease, Millis};
@@ -9,15 +10,20 @@ use crate::{Lease, Millis};
 pub const CORE_WINDOW_MS: u64 = 60 * 60 * 1000;
 
 /// A tenant's quotas. If a quota is absent, only the cluster's limit applies.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct Quotas {
     /// Tasks that have not ended: proofs, and inspections and preparations alike.
+    #[n(0)]
     pub live_tasks: Option<u64>,
     /// Bytes of the inputs of those tasks.
+    #[n(1)]
     pub queued_bytes: Option<u64>,
     /// Seconds of one core within an hour.
+    #[n(2)]
     pub core_seconds: Option<u64>,
     /// Bytes of the tenant's stored components. Retired plugins do not count.
+    #[n(3)]
     pub stored_bytes: Option<u64>,
 }
 
@@ -45,22 +51,30 @@ pub enum QuotaItem {
 }
 
 /// A tenant's usage since it was created. Times are those that workers report, clamped.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct Usage {
     /// Tasks that were accepted.
+    #[n(0)]
     pub tasks: u64,
     /// Proofs that were made.
+    #[n(1)]
     pub proofs: u64,
     /// Tasks that failed.
+    #[n(2)]
     pub failed: u64,
     /// Core-milliseconds. Running tasks count with their estimate, which is corrected when they
     /// end.
+    #[n(3)]
     pub core_ms: u64,
     /// Bytes of inputs.
+    #[n(4)]
     pub input_bytes: u64,
     /// The window that `window_core_ms` covers, numbered from the Unix epoch.
+    #[n(5)]
     pub window: u64,
     /// Core-milliseconds used in that window.
+    #[n(6)]
     pub window_core_ms: u64,
 }
 

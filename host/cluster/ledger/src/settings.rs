@@ -2,32 +2,40 @@
 
 use std::cmp::Ordering;
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use crate::plugin::{compare_versions, prerelease};
 use crate::{Digest, PluginRecord, State, TenantId, Visibility};
 
 /// One owner's settings of one version.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct PluginSettings {
     /// When the bare name means this version.
+    #[n(0)]
     pub naming: Naming,
     /// Whether a file of `aureole apply` chose `naming`, so that the next file may change it.
+    #[n(1)]
     pub declared: bool,
     /// Whether this owner's sharing withholds the component. It is not a part of [`Visibility`], so a
     /// client or gateway of an earlier release cannot drop it by changing the sharing.
+    #[n(2)]
     pub use_only: bool,
 }
 
 /// When a bare name means a version. A later variant wins over an earlier one.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[cbor(index_only)]
 pub enum Naming {
     /// Only while no other version is ready.
+    #[n(0)]
     Standby,
     /// While it is the newest ready release.
     #[default]
+    #[n(1)]
     Automatic,
     /// Always. An owner pins at most one version of a name.
+    #[n(2)]
     Pinned,
 }
 
@@ -53,7 +61,7 @@ pub fn compare_defaults(a: (Naming, &str), b: (Naming, &str)) -> Ordering {
 impl State {
     /// Returns a tenant's own settings of a plugin.
     pub fn plugin_settings(&self, tenant: &TenantId, component: &Digest) -> PluginSettings {
-        let own = self.facts().plugin_settings.get(tenant);
+        let own = self.facts().plugins.settings.get(tenant);
         own.and_then(|own| own.get(component))
             .copied()
             .unwrap_or_default()
@@ -102,7 +110,7 @@ impl State {
     ) {
         let mut settings = self.plugin_settings(tenant, component);
         change(&mut settings);
-        let all = &mut self.facts_mut().plugin_settings;
+        let all = &mut self.facts_mut().plugins.settings;
         let own = all.entry(tenant.clone()).or_default();
         if settings == PluginSettings::default() {
             own.remove(component);

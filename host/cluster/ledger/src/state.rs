@@ -23,13 +23,12 @@ mod tenants;
 use std::collections::BTreeMap;
 
 use aureole_receipts::Tree;
-use serde::{Deserialize, Serialize};
 
 use self::catalogue::Catalogue;
 pub use self::ceremonies::CeremonyParams;
 pub(crate) use self::copy_on_write::CopyOnWrite;
+use self::evictable::EvictableIndex;
 pub(crate) use self::evictable::{Evictable, TenantEvictables};
-use self::evictable::{EvictableFacts, EvictableIndex};
 use self::index::Index;
 pub(crate) use self::index::LeasedResources;
 pub(crate) use self::key_names::KeyNames;
@@ -37,125 +36,19 @@ use self::labelled::LabelIndex;
 pub use self::labelled::TaskEntry;
 pub use self::listed::Submitted;
 pub use self::name_owners::NAME_OWNERS_LEVEL;
-pub(crate) use self::outbox::OutboxFacts;
+pub(crate) use self::name_owners::NameOwners;
 use self::outbox::OutboxIndex;
+pub(crate) use self::outbox::Webhooks;
 pub(crate) use self::queue::{Lane, QueueKey, TenantQueue};
-use self::spent::SpentKeys;
+pub(crate) use self::spent::{SpentKey, SpentKeys, TenantKeys, TruncatedDigest};
 pub(crate) use self::tenants::Names;
-use crate::audit::AuditLog;
-use crate::bill::Bills;
-use crate::certificate::Certificates;
-use crate::commands::{LogBranch, OfferKey, SharedService};
-use crate::denylist::MemberCertificates;
+use crate::commands::OfferKey;
+use crate::facts::Facts;
 use crate::{
-    ArchiveMark, AttemptRef, CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest, KeyId,
-    KeyRecord, Label, Millis, PluginRecord, PluginSettings, Priority, ProvingSpeed, Reservation,
-    Signer, TaskId, TaskKind, TaskPhase, TaskRecord, TenantId, TenantRecord, TrustRecord, Usage,
-    VerifyingKeyRevocation, WebhookId, WebhookStatus, WorkerId,
+    AttemptRef, CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest, Millis, PluginRecord,
+    Priority, ProvingSpeed, Reservation, TaskId, TaskKind, TaskPhase, TaskRecord, TenantId,
+    TrustRecord, VerifyingKeyRevocation, WorkerId,
 };
-
-/// The replicated data. Fields are only ever appended, each with a level and with its empty value
-/// in `codec::lacking`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Facts {
-    /// Plugins by component.
-    pub(crate) plugins: BTreeMap<Digest, PluginRecord>,
-    /// Component by name and version, separately for each tenant. An entry is never removed or
-    /// replaced.
-    pub(crate) names: BTreeMap<TenantId, Names>,
-    /// Circuits by id.
-    pub(crate) circuits: BTreeMap<CircuitId, CircuitRecord>,
-    /// Tasks by id, finished ones until they are forgotten.
-    pub(crate) tasks: BTreeMap<TaskId, CopyOnWrite<TaskRecord>>,
-    /// Task by idempotency key, as long as the task is known; then `spent` has the key.
-    pub(crate) idempotency: BTreeMap<Digest, TaskId>,
-    /// The virtual time at which the leases of each recently active tenant end.
-    pub(crate) shares: BTreeMap<TenantId, u64>,
-    /// Where the newest lease started in the tenants' virtual time; never goes back.
-    pub(crate) virtual_time: u64,
-    /// How fast proofs are made here.
-    pub(crate) proving_speed: ProvingSpeed,
-    /// The task that a worker is reserved for, while the task is queued.
-    pub(crate) reservation: Option<Reservation>,
-    /// The newest time of any accepted command; never goes back.
-    pub(crate) time: Millis,
-    /// Public components by name and version.
-    pub(crate) public: Names,
-    /// Tenants that were made.
-    pub(crate) tenants: BTreeMap<TenantId, TenantRecord>,
-    /// Keys by their public parts.
-    pub(crate) keys: BTreeMap<KeyId, KeyRecord>,
-    /// The usage of each tenant.
-    pub(crate) usage: BTreeMap<TenantId, Usage>,
-    /// The newest administrative acts.
-    pub(crate) audit_log: AuditLog,
-    /// The log of accepted proofs.
-    pub(crate) tree: Tree,
-    /// Names of builds that verified proofs, by their digests.
-    pub(crate) builds: BTreeMap<Digest, String>,
-    /// Published keys by name, separately for each tenant.
-    pub(crate) verifying_keys: KeyNames,
-    /// Revoked keys. An entry is never removed or replaced.
-    pub(crate) revocations: BTreeMap<Digest, VerifyingKeyRevocation>,
-    /// The invalid proofs and quarantines of workers.
-    pub(crate) distrust: BTreeMap<WorkerId, TrustRecord>,
-    /// Webhooks and their pending events.
-    pub(crate) outbox: OutboxFacts,
-    /// Idempotency keys of recently finished tasks that were dropped from the ledger.
-    pub(crate) spent: SpentKeys,
-    /// The memory that unfinished tasks need, as reported by workers that were too small for them.
-    pub(crate) needs: BTreeMap<TaskId, u64>,
-    /// The archive that holds the history.
-    pub(crate) archive: Option<ArchiveMark>,
-    /// The level that every member's build has.
-    pub(crate) level: u32,
-    /// The status of each subscription that was changed after its creation.
-    pub(crate) webhook_status: BTreeMap<WebhookId, WebhookStatus>,
-    /// The default ceremony's largest parameters.
-    pub(crate) ceremony: Option<CeremonyParams>,
-    /// How many workers were lost while they ran each unfinished task.
-    pub(crate) losses: BTreeMap<TaskId, u32>,
-    /// Where the log of proofs was last restored.
-    pub(crate) log_branch: Option<LogBranch>,
-    /// The blobs with each ceremony's parameters, by k.
-    pub(crate) ceremonies: BTreeMap<String, BTreeMap<u32, Digest>>,
-    /// What tenants can be billed for.
-    pub(crate) bills: Bills,
-    /// The newest ownership markers on each service, oldest first.
-    pub(crate) ownership_markers: BTreeMap<SharedService, Vec<u64>>,
-    /// The circuits that may be forgotten.
-    pub(crate) evictables: EvictableFacts,
-    /// How long running attempts were without a lease, until a new leader renewed it.
-    pub(crate) lease_gaps: BTreeMap<AttemptRef, Millis>,
-    /// Each tenant's settings of its plugins, where they differ from the defaults.
-    pub(crate) plugin_settings: BTreeMap<TenantId, BTreeMap<Digest, PluginSettings>>,
-    /// The publishers that signed each plugin after its first one, oldest first.
-    pub(crate) later_signers: BTreeMap<Digest, Vec<Signer>>,
-    /// The unconfirmed keys of circuits that are being prepared.
-    pub(crate) offers: BTreeMap<CircuitId, OfferKey>,
-    /// The tenants that may read circuits without seeing their plugins.
-    pub(crate) readers: readers::Readers,
-    /// Revoked certificates, and the certificates of workers.
-    pub(crate) certificates: Certificates,
-    /// Restores up to this time hold no credentials any more.
-    pub(crate) restores_finished: Millis,
-    /// The certificates of members and of removed members, and those that renewals by hand have replaced.
-    pub(crate) member_certificates: MemberCertificates,
-    /// The owners that shared names stand for.
-    pub(crate) name_owners: name_owners::NameOwners,
-    /// The labels of the tasks in `tasks` that have any.
-    pub(crate) labels: BTreeMap<TaskId, CopyOnWrite<Vec<Label>>>,
-    /// When each task was erased, until the archive has the task in its erased form.
-    pub(crate) erasures: BTreeMap<TaskId, Millis>,
-    /// The credentials that made the tasks in `tasks`.
-    pub(crate) submitters: BTreeMap<TaskId, crate::Submitter>,
-    /// The digests of halo2's own keys, by the circuits' key digests.
-    pub(crate) halo2_keys: BTreeMap<Digest, Digest>,
-    /// The plugins whose leaves hide the digests of their proofs.
-    pub(crate) anonymous: std::collections::BTreeSet<Digest>,
-    /// The part of `bills` that GPUs have made.
-    pub(crate) gpu_bills: crate::bill::GpuDays,
-}
 
 /// The ledger's state: everything that was ever accepted and not forgotten.
 #[derive(Clone, Debug, Default)]
@@ -186,13 +79,14 @@ impl State {
 
     pub(crate) fn from_facts(facts: Facts) -> Self {
         let mut index = Index::default();
-        for task in facts.tasks.values() {
-            index.insert(task, waits_for(&facts.circuits, &facts.offers, task));
+        for task in facts.tasks.records.values() {
+            index.insert(task, waits_for(&facts.circuits.records, task));
+            index.add_key(task);
         }
-        for circuit in facts.circuits.values() {
+        for circuit in facts.circuits.records.values() {
             index.count_circuit(circuit);
         }
-        let outbox = OutboxIndex::of(&facts.outbox);
+        let outbox = OutboxIndex::of(&facts.webhooks);
         let evictables = EvictableIndex::of(&facts);
         let catalogue = Catalogue::of(&facts);
         let labelled = LabelIndex::of(&facts);
@@ -231,17 +125,17 @@ impl State {
 
     /// Returns a plugin by its component.
     pub fn plugin(&self, component: &Digest) -> Option<&PluginRecord> {
-        self.facts.plugins.get(component)
+        self.facts.plugins.records.get(component)
     }
 
     /// Returns every plugin, in the order of their digests.
     pub fn plugins(&self) -> impl Iterator<Item = &PluginRecord> {
-        self.facts.plugins.values()
+        self.facts.plugins.records.values()
     }
 
     /// Returns a circuit.
     pub fn circuit(&self, id: &CircuitId) -> Option<&CircuitRecord> {
-        self.facts.circuits.get(id)
+        self.facts.circuits.records.get(id)
     }
 
     /// Returns the record and the facts of a ready circuit.
@@ -255,17 +149,17 @@ impl State {
 
     /// Returns every circuit, in the order of their ids.
     pub fn circuits(&self) -> impl Iterator<Item = &CircuitRecord> {
-        self.facts.circuits.values()
+        self.facts.circuits.records.values()
     }
 
     /// Returns a task.
     pub fn task(&self, id: &TaskId) -> Option<&TaskRecord> {
-        self.facts.tasks.get(id).map(|task| &**task)
+        self.facts.tasks.records.get(id).map(|task| &**task)
     }
 
     /// Returns every task, in the order of their ids.
     pub fn tasks(&self) -> impl Iterator<Item = &TaskRecord> {
-        self.facts.tasks.values().map(|task| &**task)
+        self.facts.tasks.records.values().map(|task| &**task)
     }
 
     /// Returns the tasks in the half-open range `between` of the submission order, optionally
@@ -300,7 +194,7 @@ impl State {
 
     /// Returns how many tasks are known.
     pub fn task_count(&self) -> u64 {
-        self.facts.tasks.len() as u64
+        self.facts.tasks.records.len() as u64
     }
 
     /// Returns how many tasks could be leased now or after their back-off.
@@ -373,57 +267,52 @@ impl State {
 
     /// Returns the tenants' virtual time.
     pub(crate) const fn virtual_time(&self) -> u64 {
-        self.facts.virtual_time
+        self.facts.schedule.virtual_time
     }
 
     /// Returns how fast proofs are made here.
     pub const fn proving_speed(&self) -> ProvingSpeed {
-        self.facts.proving_speed
-    }
-
-    /// Returns the memory that a task needs, as reported by a worker that was too small for it.
-    pub(crate) fn needed(&self, id: &TaskId) -> Option<u64> {
-        self.facts.needs.get(id).copied()
-    }
-
-    /// Returns how many workers were lost while they ran an unfinished task.
-    pub fn losses(&self, id: &TaskId) -> u32 {
-        self.facts.losses.get(id).copied().unwrap_or(0)
+        self.facts.schedule.proving_speed
     }
 
     /// Returns which worker is kept free for which queued task.
     pub const fn reservation(&self) -> Option<&Reservation> {
-        self.facts.reservation.as_ref()
+        self.facts.schedule.reservation.as_ref()
     }
 
     /// Returns the log of accepted proofs: its size and the roots of its peaks.
     pub const fn log(&self) -> &Tree {
-        &self.facts.tree
+        &self.facts.proof_log.tree
     }
 
     /// Returns the name of a build that verified proofs, by its digest in their leaves.
     pub fn build(&self, digest: &Digest) -> Option<&str> {
-        self.facts.builds.get(digest).map(String::as_str)
+        self.facts.proof_log.builds.get(digest).map(String::as_str)
     }
 
     /// Returns why and when a key was revoked, if it was.
     pub fn revocation(&self, key: &Digest) -> Option<&VerifyingKeyRevocation> {
-        self.facts.revocations.get(key)
+        self.facts.verifying_keys.revocations.get(key)
     }
 
     /// Returns every revocation, in the order of the keys.
     pub fn revocations(&self) -> impl Iterator<Item = &VerifyingKeyRevocation> {
-        self.facts.revocations.values()
+        self.facts.verifying_keys.revocations.values()
     }
 
     /// Returns a worker's record of invalid proofs and quarantine.
     pub fn distrust(&self, worker: &WorkerId) -> TrustRecord {
-        self.facts.distrust.get(worker).copied().unwrap_or_default()
+        self.facts
+            .processes
+            .trust
+            .get(worker)
+            .copied()
+            .unwrap_or_default()
     }
 
     /// Returns the workers with recorded invalid proofs, in the order of their names.
     pub fn distrusted(&self) -> impl Iterator<Item = (&WorkerId, &TrustRecord)> {
-        self.facts.distrust.iter()
+        self.facts.processes.trust.iter()
     }
 
     pub(crate) const fn facts_mut(&mut self) -> &mut Facts {
@@ -440,7 +329,7 @@ impl State {
     /// it becomes ready and fail when it is rejected. With an offered key they are queued or run meanwhile.
     pub fn waiting_for(&self, circuit: &CircuitId) -> Vec<TaskId> {
         let mut tasks = self.index.waiting_for(circuit);
-        if self.facts.offers.contains_key(circuit) {
+        if self.offer_of(circuit).is_some() {
             let lane = Lane::Proof(*circuit);
             let is_own = |id: &TaskId| self.task(id).is_some_and(|it| Lane::of(&it.kind) == lane);
             let queued = self.queues().values().flat_map(|queue| queue.lane(lane));
@@ -458,52 +347,44 @@ impl State {
             usage.tasks += 1;
             usage.input_bytes = usage.input_bytes.saturating_add(task.input_bytes);
         }
-        self.index.insert(
-            &task,
-            waits_for(&self.facts.circuits, &self.facts.offers, &task),
-        );
-        if let Some(idempotency) = &task.idempotency {
-            self.facts.idempotency.insert(idempotency.key, task.id);
-        }
-        self.facts.tasks.insert(task.id, task.into());
+        self.index
+            .insert(&task, waits_for(&self.facts.circuits.records, &task));
+        self.index.add_key(&task);
+        self.labelled.insert(&task);
+        self.facts.tasks.records.insert(task.id, task.into());
     }
 
-    /// Changes a task and keeps the indexes in step; nothing happens to an unknown one.
+    /// Changes a task and keeps the indexes in step; nothing happens to an unknown one. `change` must keep the
+    /// labels and the idempotency key, because their indexes would not follow.
     pub(crate) fn update_task(&mut self, id: &TaskId, change: impl FnOnce(&mut TaskRecord)) {
-        if let Some(task) = self.facts.tasks.get_mut(id) {
+        if let Some(task) = self.facts.tasks.records.get_mut(id) {
             let task = task.to_mut();
             self.index.remove(task);
             let before = task.phase();
             change(task);
-            if task.phase() != before
-                && let Some(labels) = self.facts.labels.get(id)
-            {
-                self.labelled.remove(task, before, labels);
-                self.labelled.insert(task, labels);
+            if task.phase() != before {
+                self.labelled.remove(task, before);
+                self.labelled.insert(task);
             }
-            let held = self.facts.reservation.as_ref();
+            let held = self.facts.schedule.reservation.as_ref();
             if held.is_some_and(|held| held.task == *id) && task.phase() != TaskPhase::Queued {
-                self.facts.reservation = None;
+                self.facts.schedule.reservation = None;
             }
-            self.index.insert(
-                task,
-                waits_for(&self.facts.circuits, &self.facts.offers, task),
-            );
+            self.index
+                .insert(task, waits_for(&self.facts.circuits.records, task));
         }
     }
 
     /// Drops a task, and remembers its idempotency key until a time.
     pub(crate) fn remove_task(&mut self, id: &TaskId, key_until: Millis) -> bool {
-        self.remove_labels(id);
-        let Some(task) = self.facts.tasks.remove(id) else {
+        let Some(task) = self.facts.tasks.records.remove(id) else {
             return false;
         };
         self.index.remove(&task);
-        self.facts.bills.tasks.remove(id);
-        self.facts.submitters.remove(id);
+        self.labelled.remove(&task, task.phase());
         if let Some(idempotency) = &task.idempotency {
-            self.facts.idempotency.remove(&idempotency.key);
-            let spent = &mut self.facts.spent;
+            self.index.remove_key(&idempotency.key);
+            let spent = &mut self.facts.tasks.spent_keys;
             spent.add(&task.tenant, idempotency, task.id, key_until);
         }
         true
@@ -511,18 +392,18 @@ impl State {
 
     /// Removes remembered idempotency keys that have expired or exceed the limits.
     pub(crate) fn tidy_spent_keys(&mut self, now: Millis) {
-        self.facts.spent.tidy(now);
+        self.facts.tasks.spent_keys.tidy(now);
     }
 
     pub(crate) fn plugin_mut(&mut self, component: &Digest) -> Option<&mut PluginRecord> {
         self.catalogue.begin_plugin_change(&self.facts, *component);
-        self.facts.plugins.get_mut(component)
+        self.facts.plugins.records.get_mut(component)
     }
 
     pub(crate) fn insert_plugin(&mut self, plugin: PluginRecord) {
         self.catalogue
             .begin_plugin_change(&self.facts, plugin.component);
-        self.facts.plugins.insert(plugin.component, plugin);
+        self.facts.plugins.records.insert(plugin.component, plugin);
     }
 
     /// Claims a tenant's name and version for a component if they are free. Returns the component
@@ -533,27 +414,27 @@ impl State {
         (name, version): (&str, &str),
         component: Digest,
     ) -> Digest {
-        let names = self.facts.names.entry(tenant.clone()).or_default();
+        let names = self.facts.plugins.names.entry(tenant.clone()).or_default();
         let versions = names.entry(name.to_owned()).or_default();
         *versions.entry(version.to_owned()).or_insert(component)
     }
 
     pub(crate) fn insert_circuit(&mut self, circuit: CircuitRecord) {
-        if !self.facts.circuits.contains_key(&circuit.id) {
+        if !self.facts.circuits.records.contains_key(&circuit.id) {
             self.index.count_circuit(&circuit);
         }
         self.catalogue.begin_circuit_change(&self.facts, circuit.id);
-        self.facts.circuits.insert(circuit.id, circuit);
+        self.facts.circuits.records.insert(circuit.id, circuit);
     }
 
     /// Returns how many plugins are known.
     pub(crate) fn plugin_count(&self) -> u64 {
-        self.facts.plugins.len() as u64
+        self.facts.plugins.records.len() as u64
     }
 
     /// Returns how many circuits are known.
     pub(crate) fn circuit_count(&self) -> u64 {
-        self.facts.circuits.len() as u64
+        self.facts.circuits.records.len() as u64
     }
 
     /// Returns how many circuits a tenant registered.
@@ -573,7 +454,32 @@ impl State {
 
     pub(crate) fn circuit_mut(&mut self, id: &CircuitId) -> Option<&mut CircuitRecord> {
         self.catalogue.begin_circuit_change(&self.facts, *id);
-        self.facts.circuits.get_mut(id)
+        self.facts.circuits.records.get_mut(id)
+    }
+
+    /// Returns the task in the ledger that has this idempotency key.
+    pub(crate) fn keyed_task(&self, key: &Digest) -> Option<&TaskRecord> {
+        self.task(&self.index.task_of_key(key)?)
+    }
+
+    /// Returns the keys that wait for their confirmation.
+    pub fn offers(&self) -> impl Iterator<Item = &OfferKey> {
+        self.index.offered().filter_map(|id| self.offer_of(id))
+    }
+
+    pub(crate) fn offer_of(&self, circuit: &CircuitId) -> Option<&OfferKey> {
+        self.circuit(circuit)?.offer.as_deref()
+    }
+
+    /// Replaces a circuit's offer, and returns the earlier one.
+    pub(crate) fn set_offer(
+        &mut self,
+        id: &CircuitId,
+        offer: Option<OfferKey>,
+    ) -> Option<Box<OfferKey>> {
+        let record = self.facts.circuits.records.get_mut(id)?;
+        self.index.set_offered(*id, offer.is_some());
+        std::mem::replace(&mut record.offer, offer.map(Box::new))
     }
 
     /// Moves the tasks that wait for a circuit to the queue, once it is ready or has an offered key.
@@ -587,14 +493,13 @@ impl State {
 /// Returns the circuit that a queued proof has to wait for.
 fn waits_for(
     circuits: &BTreeMap<CircuitId, CircuitRecord>,
-    offers: &BTreeMap<CircuitId, OfferKey>,
     task: &TaskRecord,
 ) -> Option<CircuitId> {
     let TaskKind::Prove { circuit, .. } = task.kind else {
         return None;
     };
-    match circuits.get(&circuit).map(|record| &record.state) {
-        Some(CircuitState::Ready(_)) => None,
-        _ => (!offers.contains_key(&circuit)).then_some(circuit),
-    }
+    let is_provable = circuits
+        .get(&circuit)
+        .is_some_and(CircuitRecord::is_provable);
+    (!is_provable).then_some(circuit)
 }

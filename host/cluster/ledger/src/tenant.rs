@@ -3,14 +3,16 @@
 use std::fmt;
 use std::str::FromStr;
 
+use minicbor::{Decode, Decoder, Encode, decode};
 use serde::{Deserialize, Deserializer, Serialize, de};
 
 use crate::limits::{TENANT_ID_BYTES_MAX, WEIGHT_DEFAULT};
 use crate::{IdError, Millis, Quotas};
 
 /// A tenant's name: `[a-z0-9-]{1,63}`. A cluster without other tenants uses `default`.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Encode)]
 #[serde(transparent)]
+#[cbor(transparent)]
 pub struct TenantId(String);
 
 /// A tenant's share, in the virtual time of start-time fair queueing.
@@ -26,15 +28,20 @@ pub struct FairShare {
 }
 
 /// A tenant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct TenantRecord {
     /// The tenant's share of the cluster when several tenants have queued tasks: 1 to `WEIGHT_MAX`.
+    #[n(0)]
     pub weight: u32,
     /// The tenant's quotas.
+    #[n(1)]
     pub quotas: Quotas,
     /// Whether the tenant is suspended: its API keys are refused, and it can start no new work.
+    #[n(2)]
     pub suspended: bool,
     /// When the tenant was created; 0 if it was never explicitly created.
+    #[n(3)]
     pub created_at: Millis,
 }
 
@@ -79,6 +86,12 @@ impl FromStr for TenantId {
 
     fn from_str(text: &str) -> Result<Self, IdError> {
         Self::new(text)
+    }
+}
+
+impl<C> Decode<'_, C> for TenantId {
+    fn decode(decoder: &mut Decoder<'_>, _: &mut C) -> Result<Self, decode::Error> {
+        Self::new(decoder.str()?).map_err(decode::Error::message)
     }
 }
 

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use aureole_coordinator::Coordinator;
-use aureole_ledger::{AuditAction, CertificateOrigin, REVOCATION_LEVEL, Revoked, TokenId};
+use aureole_ledger::{AuditAction, CertificateOrigin, Revoked, SERVING_LEVEL, TokenId};
 use aureole_protocol::internal::v1::enrol_client::EnrolClient;
 use aureole_protocol::internal::v1::enrol_server::{self, EnrolServer};
 use aureole_protocol::internal::v1::renewal_server::{self, RenewalServer};
@@ -172,18 +172,12 @@ impl renewal_server::Renewal for EnrolService {
                 "by the coordinator's clock the certificate is too new to be renewed, or has expired",
             ));
         }
-        let (level, token) = signer.coordinator.read(|state| {
-            (
-                state.level(),
-                state.revocation_list().token_of(&caller.facts),
-            )
-        });
-        // Only then does the ledger know which tokens gave the certificates of earlier releases.
-        if level < REVOCATION_LEVEL {
-            return Err(Status::unavailable(
-                "certificates are renewed once every coordinator is upgraded",
-            ));
-        }
+        // A ledger from before 0.2.0 may not know yet which tokens gave the certificates of earlier releases.
+        let permitted = signer.coordinator.permits(SERVING_LEVEL);
+        permitted.map_err(|why| Status::unavailable(why.to_string()))?;
+        let token = signer
+            .coordinator
+            .read(|state| state.revocation_list().token_of(&caller.facts));
         let origin = token.map_or(CertificateOrigin::Operator, CertificateOrigin::Token);
         let renewed = authority.renew(&old, origin);
         let certificate = renewed.map_err(|error| Status::permission_denied(error.to_string()))?;

@@ -7,6 +7,8 @@
 
 mod audit;
 mod bundle;
+#[cfg(feature = "cbor")]
+mod cbor;
 mod checkpoint;
 mod digest;
 mod key;

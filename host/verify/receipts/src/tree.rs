@@ -135,6 +135,28 @@ impl Tree {
     }
 }
 
+#[cfg(feature = "cbor")]
+impl<C> minicbor::Encode<C> for Tree {
+    fn encode<W: minicbor::encode::Write>(
+        &self,
+        encoder: &mut minicbor::Encoder<W>,
+        _: &mut C,
+    ) -> Result<(), minicbor::encode::Error<W::Error>> {
+        encoder.encode((self.size, &self.peaks))?.ok()
+    }
+}
+
+#[cfg(feature = "cbor")]
+impl<C> minicbor::Decode<'_, C> for Tree {
+    fn decode(
+        decoder: &mut minicbor::Decoder<'_>,
+        _: &mut C,
+    ) -> Result<Self, minicbor::decode::Error> {
+        let (size, peaks) = decoder.decode()?;
+        Self::try_from(Stored { size, peaks }).map_err(minicbor::decode::Error::message)
+    }
+}
+
 impl TryFrom<Stored> for Tree {
     type Error = TreeError;
 

@@ -352,6 +352,8 @@ pub(crate) fn submission_of(tenant: TenantId, task: TaskId, now: Millis) -> Comm
         tenant,
         deadline: None,
         input_bytes: 0,
+        labels: Vec::new(),
+        submitter: None,
     })
 }
 
@@ -378,6 +380,7 @@ pub(crate) fn complete(task: TaskId, worker: WorkerId, completion: Completion) -
         now: 3,
         peak_memory_bytes: None,
         acceptance: Acceptance::none(),
+        processor_ms: None,
     })
 }
 

@@ -316,6 +316,8 @@ fn of_ledger(mut state: State) -> anyhow::Result<Vec<Row>> {
             tenant,
             deadline: None,
             input_bytes: 0,
+            labels: Vec::new(),
+            submitter: None,
         };
         let _ = state.apply(&submit.into());
     }

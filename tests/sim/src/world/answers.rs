@@ -74,6 +74,7 @@ impl World {
             problem: Problem::new(codes::PROOF_INVALID, "the proof does not verify"),
             retryable: true,
             now: *now,
+            processor_ms: None,
         })
     }
 
@@ -119,6 +120,7 @@ impl World {
                 attempt,
                 reason,
                 now,
+                losses_max: None,
             });
             let _ = self.apply(&expire, invariants)?;
         }

@@ -77,6 +77,7 @@ impl World {
                 ),
                 retryable: !fate.chance(200),
                 now,
+                processor_ms: None,
             })
         } else {
             let honest = honest_proof(attempt);
@@ -96,6 +97,7 @@ impl World {
                 now,
                 peak_memory_bytes: fate.chance(500).then(|| fate.between(1 << 28, 1 << 33)),
                 acceptance: Acceptance::none(),
+                processor_ms: None,
             })
         };
         self.send(&Event::ToNode(ToNode::Propose(Box::new(command))));

@@ -25,7 +25,10 @@ struct Sizes;
 
 impl Invariant for Sizes {
     fn step(&mut self, step: &Step<'_>) -> Result<(), String> {
-        let bytes = step.command.encode().map_err(|error| error.to_string())?;
+        let bytes = step
+            .command
+            .encode(aureole_ledger::LEVEL)
+            .map_err(|error| error.to_string())?;
         if bytes.len() * 2 > COMMAND_BYTES_MAX {
             return Err(format!("{} has {} bytes", step.command.name(), bytes.len()));
         }
@@ -98,6 +101,7 @@ fn registered(number: u32) -> Result<[Command; 3], String> {
         now,
         peak_memory_bytes: None,
         acceptance: Acceptance::none(),
+        processor_ms: None,
     });
     Ok([register, lease, complete])
 }

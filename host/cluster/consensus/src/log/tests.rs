@@ -28,7 +28,10 @@ use crate::raft::{Batch, Entry, Vote};
 fn large(index: u64) -> Entry {
     let tasks = vec![TaskId::from_bytes([u8::try_from(index % 251).unwrap(); 16]); 128];
     let commands: Vec<Command> = vec![ForgetTasks { tasks, now: index }.into(); 48];
-    let encoded: Vec<_> = commands.iter().map(|one| one.encode().unwrap()).collect();
+    let encoded: Vec<_> = commands
+        .iter()
+        .map(|one| one.encode(aureole_ledger::LEVEL).unwrap())
+        .collect();
     Entry {
         log_id: openraft::testing::log_id::<crate::raft::Types>(1, 1, index),
         payload: EntryPayload::Normal(Batch::of(commands, &encoded)),

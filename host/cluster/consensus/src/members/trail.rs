@@ -12,7 +12,7 @@
 use std::sync::Arc;
 
 use aureole_ledger::commands;
-use aureole_ledger::{AuditAction, Command, Outcome};
+use aureole_ledger::{AuditAction, Command, Outcome, State};
 use aureole_protocol::internal::v1;
 use aureole_protocol::internal::v1::members_client::MembersClient;
 use futures::stream::{FuturesUnordered, StreamExt as _};
@@ -47,7 +47,6 @@ pub(super) const fn is_passed_on(command: &Command) -> bool {
     matches!(
         command,
         Command::RecordAction(_)
-            | Command::Audited(_)
             | Command::EraseTask(_)
             | Command::DeleteWebhook(_)
             | Command::ChangeWebhook(_)
@@ -146,7 +145,8 @@ impl AuditRecorder {
     ) -> Result<(), AuditFailure> {
         let missed = |why: &str| AuditFailure::Missed(format!("the member at {address}: {why}"));
         let refused = |why: &str| AuditFailure::Refused(format!("the member at {address}: {why}"));
-        let encoded = command.encode();
+        let level = self.group.facts.read(State::level);
+        let encoded = command.clone().for_level(level).encode(level);
         let encoded = encoded.map_err(|error| AuditFailure::Refused(error.to_string()))?;
         let channel = self.group.network.channel(member, address);
         let channel = channel.map_err(|error| missed(&error.to_string()))?;

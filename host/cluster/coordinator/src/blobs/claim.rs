@@ -6,7 +6,7 @@
 
 use std::error::Error;
 
-use aureole_ledger::commands::{RecordMarker, SharedService::Store};
+use aureole_ledger::commands::SharedService::Store;
 use aureole_store::Bucket;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep, timeout};
@@ -58,11 +58,7 @@ pub(super) async fn run(coordinator: Coordinator, collector: Collector, stop: Ca
             .await;
         return;
     };
-    let is_due = || {
-        claim.bucket.is_home()
-            && coordinator.presides()
-            && coordinator.permits(RecordMarker::LEVEL).is_ok()
-    };
+    let is_due = || claim.bucket.is_home() && coordinator.presides();
     let work = async {
         let mut has_failed = false;
         loop {

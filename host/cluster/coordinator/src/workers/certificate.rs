@@ -2,7 +2,7 @@
 
 use aureole_consensus::ProposeError;
 use aureole_ledger::commands::NoteWorker;
-use aureole_ledger::{CertificateFacts, REVOCATION_LEVEL, WorkerId};
+use aureole_ledger::{CertificateFacts, WorkerId};
 
 use crate::inner::Inner;
 
@@ -15,10 +15,9 @@ impl Inner {
         worker: &WorkerId,
         certificate: Option<CertificateFacts>,
     ) -> Result<(), ProposeError> {
-        let is_news = self.consensus.read(|state| {
-            state.level() >= REVOCATION_LEVEL
-                && state.certificate_of(worker) != certificate.as_ref()
-        });
+        let is_news = self
+            .consensus
+            .read(|state| state.certificate_of(worker) != certificate.as_ref());
         if is_news {
             let (worker, now) = (worker.clone(), self.consensus.now());
             let _noted = self

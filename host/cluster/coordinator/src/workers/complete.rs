@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use aureole_consensus::ProposeError;
-use aureole_ledger::commands::{CompleteMeasured, CompleteTask, FailAttempt};
+use aureole_ledger::commands::{CompleteTask, FailAttempt};
 use aureole_ledger::{
     Acceptance, AttemptRef, CircuitFacts, Command, Completion, Digest, Outcome, Problem, Refusal,
     Salt, Stage, State, TaskId, TaskKind, Timings, WorkerId, codes,
@@ -239,16 +239,10 @@ impl Inner {
             now,
             peak_memory_bytes,
             acceptance,
-        };
-        let command = match billed {
-            Some(processor_ms) => Command::from(CompleteMeasured {
-                complete,
-                processor_ms,
-            }),
-            None => complete.into(),
+            processor_ms: billed,
         };
         let overtaken = self.stalls.overtaken(task).filter(|it| *it != worker);
-        match self.propose(command).await? {
+        match self.propose(complete.into()).await? {
             Outcome::Refused(refusal) => Ok(wire::refused(&refusal)),
             _ => {
                 if let Some(stalled) = overtaken {
@@ -284,6 +278,7 @@ impl Inner {
             problem,
             retryable,
             now,
+            processor_ms: None,
         });
         // A refusal says that the attempt ended in the meantime.
         if let Outcome::AttemptEnded { .. } = self.propose(command).await? {

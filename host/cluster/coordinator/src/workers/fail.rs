@@ -1,9 +1,9 @@
 //! Decides what an attempt without a result costs its task.
 
 use aureole_consensus::ProposeError;
-use aureole_ledger::commands::{ExpireLease, FailAttempt, FailMeasured, LoseLease, OutgrowWorker};
+use aureole_ledger::commands::{FailAttempt, OutgrowWorker};
 use aureole_ledger::{
-    AttemptRef, Command, Outcome, Problem, State, TaskRecord, WorkerId, codes, is_workers_refusal,
+    AttemptRef, Command, Outcome, Problem, TaskRecord, WorkerId, codes, is_workers_refusal,
 };
 
 use super::confirm::MADE_KEY;
@@ -55,20 +55,15 @@ impl Inner {
                 needed_bytes,
                 now,
             }),
-            false => {
-                let fail = FailAttempt {
-                    task,
-                    attempt,
-                    worker,
-                    problem,
-                    retryable,
-                    now,
-                };
-                match billed {
-                    Some(processor_ms) => FailMeasured { fail, processor_ms }.into(),
-                    None => fail.into(),
-                }
-            }
+            false => Command::from(FailAttempt {
+                task,
+                attempt,
+                worker,
+                problem,
+                retryable,
+                now,
+                processor_ms: billed,
+            }),
         };
         // A refusal says that the attempt has ended already, which is what the worker wants.
         let has_ended = matches!(self.propose(command).await?, Outcome::AttemptEnded { .. });
@@ -76,19 +71,6 @@ impl Inner {
             self.count_failure(AttemptRef { task, attempt });
         }
         Ok(())
-    }
-
-    /// Returns the command that takes a lost worker's lease away. A new or restored cluster keeps a low level until all
-    /// its members have answered. Leases must end meanwhile too, so the loss then counts as a strike against the task.
-    pub(crate) fn lost_lease(&self, expired: ExpireLease) -> Command {
-        let lost = Command::from(LoseLease {
-            expired: expired.clone(),
-            losses_max: self.config.losses_max,
-        });
-        match lost.level() <= self.consensus.read(State::level) {
-            true => lost,
-            false => expired.into(),
-        }
     }
 
     /// Says whether another worker, or this one later, may accept what this worker refused.

@@ -1,6 +1,6 @@
 //! Bounds the times that a worker reports for the bill.
 
-use aureole_ledger::{AttemptRef, BILL_LEVEL, Completion, GPU_LEVEL, Stage, WorkerId};
+use aureole_ledger::{AttemptRef, Completion, Stage, WorkerId};
 
 use super::complete::Reported;
 use crate::inner::Inner;
@@ -9,7 +9,7 @@ use crate::inner::Inner;
 
 impl Inner {
     /// Returns the microseconds that a proof took on a GPU, but at most those since its lease began. `None` for other
-    /// results, and while some members run a build that would stop at this stage.
+    /// results.
     pub(super) fn time_on_gpu(&self, reported: &Reported) -> Option<u64> {
         let is_from_gpu =
             reported.on_gpu && matches!(reported.completion, Completion::Proved { .. });
@@ -20,15 +20,14 @@ impl Inner {
         let AttemptRef { task, attempt } = reported.attempt;
         let leased_at = self.consensus.read(|state| {
             let lease = state.task(&task)?.lease_of(attempt)?;
-            (state.level() >= GPU_LEVEL).then_some(lease.leased_at)
+            Some(lease.leased_at)
         })?;
         let lasted_ms = self.consensus.now().saturating_sub(leased_at);
         Some(lasted_ms.saturating_mul(1000).min(*claimed))
     }
 
     /// Returns the processor time to bill for an attempt: what its worker claims, but at most what the
-    /// worker's cores can have done since the lease began. `None` while some members run an earlier
-    /// build, which would stop at a command with the time.
+    /// worker's cores can have done since the lease began.
     pub(super) fn billable(
         &self,
         worker: &WorkerId,
@@ -38,7 +37,7 @@ impl Inner {
         let claimed_ms = claimed_ms?;
         let (leased_at, threads) = self.consensus.read(|state| {
             let lease = state.task(&task)?.lease_of(attempt)?;
-            (state.level() >= BILL_LEVEL).then_some((lease.leased_at, lease.threads))
+            Some((lease.leased_at, lease.threads))
         })?;
         // An attempt may use its worker's idle cores, and its plugin runs beside the prover's threads.
         let cores = u64::from(self.hub.cores_of(worker).unwrap_or(threads)) + 1;

@@ -10,7 +10,7 @@ use super::complete::Reported;
 use crate::inner::Inner;
 
 impl Inner {
-    /// Records an offer, unless a member of an earlier build could not read it, or its circuit is not stored.
+    /// Records an offer, unless its circuit is not stored.
     pub(super) async fn take_offer(
         &self,
         attempt: AttemptRef,
@@ -25,9 +25,7 @@ impl Inner {
             facts,
             now,
         });
-        if offer.level() <= self.consensus.read(State::level)
-            && matches!(self.depot.contains(&facts.circuit_digest).await, Ok(true))
-        {
+        if matches!(self.depot.contains(&facts.circuit_digest).await, Ok(true)) {
             // After a refusal, the proofs wait for the end of the preparation.
             let _ = self.propose(offer).await?;
         }

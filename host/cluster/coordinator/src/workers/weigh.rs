@@ -18,10 +18,9 @@ impl Inner {
         let Completion::CircuitPrepared(facts) = result else {
             return Ok(());
         };
-        let circuit = self.consensus.read(|state| {
-            let circuit = state.task(&task)?.kind.circuit();
-            circuit.filter(|_| state.level() >= RecordCircuitSize::LEVEL)
-        });
+        let circuit = self
+            .consensus
+            .read(|state| state.task(&task)?.kind.circuit());
         let Some(circuit) = circuit else {
             return Ok(());
         };

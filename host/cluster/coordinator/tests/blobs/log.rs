@@ -48,6 +48,7 @@ async fn accept(town: &mut BlobCluster, tasks: std::ops::RangeInclusive<u8>) {
                 verifier: "a test".to_owned(),
                 salt,
             },
+            processor_ms: None,
         }))
         .await;
     }

@@ -97,6 +97,8 @@ async fn every_blob_that_a_record_names_is_referred_to() {
                 tenant: TenantId::default(),
                 deadline: None,
                 input_bytes: 0,
+                labels: Vec::new(),
+                submitter: None,
             }),
             Command::from(LeaseTask {
                 task,
@@ -121,6 +123,7 @@ async fn every_blob_that_a_record_names_is_referred_to() {
                 now,
                 peak_memory_bytes: None,
                 acceptance: Acceptance::none(),
+                processor_ms: None,
             })),
             Some(Err(problem)) => commands.push(Command::from(FailAttempt {
                 task,
@@ -129,6 +132,7 @@ async fn every_blob_that_a_record_names_is_referred_to() {
                 problem,
                 retryable: false,
                 now,
+                processor_ms: None,
             })),
         }
         for command in commands {

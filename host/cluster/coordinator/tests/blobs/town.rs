@@ -319,6 +319,7 @@ impl BlobCluster {
             now,
             peak_memory_bytes: None,
             acceptance: Acceptance::none(),
+            processor_ms: None,
         }))
         .await;
         named
@@ -335,6 +336,8 @@ impl BlobCluster {
             tenant: TenantId::default(),
             deadline: None,
             input_bytes: 0,
+            labels: Vec::new(),
+            submitter: None,
         }))
         .await;
     }

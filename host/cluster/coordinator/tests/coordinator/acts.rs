@@ -139,7 +139,7 @@ async fn only_a_member_may_set_the_actor_of_an_audit_entry() {
         at: 1,
     });
     let encoded = |command: &Command| v1::RecordActRequest {
-        command: command.encode().unwrap(),
+        command: command.encode(aureole_ledger::LEVEL).unwrap(),
     };
     let refused = operator.record(encoded(&command)).await.unwrap_err();
     assert_eq!(refused.code(), Code::Unavailable, "it leads no more");

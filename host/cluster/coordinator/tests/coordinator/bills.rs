@@ -29,7 +29,9 @@ async fn a_worker_cannot_bill_more_than_its_cores_had_time_for() {
     let task = node.task(1);
     let lasted = task.finished_at.unwrap() - task.attempts[0].leased_at;
     let cores = u64::from(node.coordinator.workers()[0].cores);
-    let billed = node.coordinator.read(|state| state.processor_ms(&task.id));
+    let billed = node
+        .coordinator
+        .read(|state| state.task(&task.id)?.processor_ms);
     assert!(
         (lasted..=lasted * (cores + 1)).contains(&billed.unwrap()),
         "{billed:?}"

@@ -222,6 +222,7 @@ async fn a_prepared_circuit_lets_the_tasks_that_wait_for_it_run() {
         task: task_id(5),
         now: 1,
         tenant: TenantId::default(),
+        params_bytes: 0,
     };
     let _ = node.coordinator.propose(command).await.unwrap();
     let mut worker = node.join("w").await;
@@ -246,6 +247,7 @@ async fn a_key_that_the_verifier_does_not_make_too_is_a_strike() {
         task: task_id(5),
         now: 1,
         tenant: TenantId::default(),
+        params_bytes: 0,
     };
     let _ = node.coordinator.propose(command).await.unwrap();
     let mut worker = node.join("w").await;

@@ -29,6 +29,7 @@ async fn register_with(node: &Node, params: &[u8]) {
         task: task_id(TASK),
         now: 1,
         tenant: TenantId::default(),
+        params_bytes: 0,
     };
     let _ = node.coordinator.propose(command).await.unwrap();
 }
@@ -85,6 +86,8 @@ async fn offered(key: &[u8]) -> (Node, Worker) {
             tenant: TenantId::default(),
             deadline: None,
             input_bytes: 0,
+            labels: Vec::new(),
+            submitter: None,
         };
         let _ = node.coordinator.propose(submit).await.unwrap();
     }

@@ -27,6 +27,8 @@ pub(crate) async fn submit(node: &Node, number: u32, tenant: &str) {
         tenant: TenantId::new(tenant).unwrap(),
         deadline: None,
         input_bytes: 0,
+        labels: Vec::new(),
+        submitter: None,
     };
     let outcome = node.coordinator.propose(command).await.unwrap();
     assert!(

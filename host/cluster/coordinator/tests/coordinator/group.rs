@@ -403,6 +403,8 @@ pub(crate) async fn try_submit(
         tenant: TenantId::default(),
         deadline: None,
         input_bytes: 0,
+        labels: Vec::new(),
+        submitter: None,
     };
     coordinator.propose(command).await
 }

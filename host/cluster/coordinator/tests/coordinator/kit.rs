@@ -293,6 +293,8 @@ pub(crate) async fn submit(coordinator: &Coordinator, task: TaskId) -> Outcome {
         tenant: TenantId::default(),
         deadline: None,
         input_bytes: 0,
+        labels: Vec::new(),
+        submitter: None,
     };
     coordinator.propose(command).await.unwrap()
 }
@@ -336,6 +338,7 @@ pub(crate) async fn make_ready(coordinator: &Coordinator) {
             now,
             peak_memory_bytes: None,
             acceptance: Acceptance::none(),
+            processor_ms: None,
         }),
         Command::from(SharePlugin {
             component,

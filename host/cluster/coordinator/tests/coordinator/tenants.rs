@@ -61,6 +61,7 @@ async fn register(node: &Node, number: u8) -> CircuitId {
         task: task_id(number),
         now: number.into(),
         tenant: TenantId::default(),
+        params_bytes: 0,
     };
     let _ = node.coordinator.propose(command).await.unwrap();
     CircuitId::of(&plugin, &params)

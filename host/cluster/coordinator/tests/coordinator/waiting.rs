@@ -91,6 +91,7 @@ async fn one_waits_for_a_preparation(node: &Node) {
         task: task_id(5),
         now,
         tenant: TenantId::default(),
+        params_bytes: 0,
     });
     let submit = Command::from(SubmitTask {
         task: task_id(6),
@@ -102,6 +103,8 @@ async fn one_waits_for_a_preparation(node: &Node) {
         tenant: TenantId::default(),
         deadline: None,
         input_bytes: 0,
+        labels: Vec::new(),
+        submitter: None,
     });
     for command in [register, submit] {
         take(node, command).await;
@@ -160,6 +163,7 @@ async fn waiting_tasks_fail_with_an_event_if_their_circuits_key_is_revoked() {
         now,
         peak_memory_bytes: None,
         acceptance: Acceptance::none(),
+        processor_ms: None,
     });
     take(&node, complete).await;
     let problem = node.task(6).problem().unwrap().clone();

@@ -312,7 +312,7 @@ pub(super) async fn row(desk: &Desk, entry: &TaskEntry) -> Option<ArchivedTask> 
             .read(|state| state.circuit(&circuit).map(|circuit| circuit.plugin)),
     };
     let mut document = serde_json::to_value(&view).ok()?;
-    if let Some(submitter) = entry.submitter {
+    if let Some(submitter) = entry.record.submitter {
         document[crate::erase::SUBMITTER] = hex::encode(submitter).into();
     }
     Some(ArchivedTask {

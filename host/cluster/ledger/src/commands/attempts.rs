@@ -14,9 +14,10 @@
 //! with two attempts takes the first result of either; the other attempt ends with it.
 
 use aureole_receipts::Salt;
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::Step;
+use super::charges::CHARGES_LEVEL;
 use crate::estimate::thread_ms;
 use crate::limits::{
     ATTEMPT_ESTIMATES_MAX, ATTEMPT_MS_MIN, ATTEMPT_RECORDS_MAX, ATTEMPT_STEP_BYTES, THREADS_MAX,
@@ -27,104 +28,148 @@ use crate::{
 };
 
 /// An attempt at a task.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[cbor(map)]
 pub struct AttemptRef {
     /// The task.
+    #[n(0)]
     pub task: TaskId,
     /// The attempt's number.
+    #[n(1)]
     pub attempt: u32,
 }
 
 /// Gives a queued task to a worker, or a running one to a second worker as well.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct LeaseTask {
     /// The task.
+    #[n(0)]
     pub task: TaskId,
     /// The new attempt's number: one more than the task's newest attempt.
+    #[n(1)]
     pub attempt: u32,
     /// The worker that gets the lease.
+    #[n(2)]
     pub worker: WorkerId,
     /// When the lease ends unless it is renewed.
+    #[n(3)]
     pub expires_at: Millis,
     /// When the command was proposed.
+    #[n(4)]
     pub now: Millis,
     /// How many threads the attempt may use.
+    #[n(5)]
     pub threads: u32,
     /// The worker's memory that is set aside for the attempt.
+    #[n(6)]
     pub memory_bytes: u64,
     /// Whether this is a second attempt beside a running one; the first result counts. A running
     /// task is leased only if this is set.
+    #[n(7)]
     pub speculative: bool,
 }
 
 /// Extends leases of a worker that is alive.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct RenewLeases {
     /// The worker that holds the leases.
+    #[n(0)]
     pub worker: WorkerId,
     /// The leases; at most `RENEWALS_MAX`.
+    #[n(1)]
     pub leases: Vec<AttemptRef>,
     /// The new deadline. A lease is never shortened.
+    #[n(2)]
     pub expires_at: Millis,
     /// When the command was proposed.
+    #[n(3)]
     pub now: Millis,
 }
 
 /// Ends a task with a result. A proof is verified before this command is proposed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct CompleteTask {
     /// The task.
+    #[n(0)]
     pub task: TaskId,
     /// The attempt that produced the result.
+    #[n(1)]
     pub attempt: u32,
     /// The worker that ran the attempt.
+    #[n(2)]
     pub worker: WorkerId,
     /// The result.
+    #[n(3)]
     pub completion: Completion,
     /// Microseconds by stage; the ledger adds `Stage::Queue`.
+    #[n(4)]
     pub timings: Timings,
     /// When the command was proposed.
+    #[n(5)]
     pub now: Millis,
     /// The peak memory of the attempt's processes, if the worker measured it.
+    #[n(6)]
     pub peak_memory_bytes: Option<u64>,
     /// The data that the leader adds to an accepted proof for the log of proofs.
+    #[n(7)]
     pub acceptance: Acceptance,
+    /// The attempt's processor time, if its worker reported it. It is part of this command, so a change of leader can
+    /// neither lose nor repeat it in the bill.
+    #[n(8)]
+    pub processor_ms: Option<u64>,
 }
 
 /// The result of a successful task.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub enum Completion {
     /// The component is a valid plugin.
+    #[n(0)]
     PluginInspected {
         /// The plugin's name.
+        #[n(0)]
         name: String,
         /// The plugin's version.
+        #[n(1)]
         version: String,
         /// The description as JSON, in the depot.
+        #[n(2)]
         description: Digest,
         /// The default parameters as canonical JSON, in the depot.
+        #[n(3)]
         default_params: Option<Digest>,
         /// The circuit for the default parameters. The ledger ignores it without `default_params`.
+        #[n(4)]
         default_circuit: Option<CircuitFacts>,
     },
     /// A circuit was built.
-    CircuitPrepared(CircuitFacts),
+    #[n(1)]
+    CircuitPrepared(#[n(0)] CircuitFacts),
     /// A proof was made and verified.
+    #[n(2)]
     Proved {
         /// The proof, in the depot.
+        #[n(0)]
         proof: Digest,
         /// The public inputs, in the depot: 32 bytes each, in the circuit's order.
+        #[n(1)]
         public_inputs: Digest,
     },
 }
 
 /// The data that the leader adds to an accepted proof.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct Acceptance {
     /// The name of the build that verified the proof, at most
     /// [`aureole_receipts::limits::BUILD_BYTES_MAX`].
+    #[n(0)]
     pub verifier: String,
     /// Randomness for the commitment to the proof's public inputs.
+    #[n(1)]
     pub salt: Salt,
 }
 
@@ -194,6 +239,7 @@ impl LeaseTask {
             threads: self.threads.clamp(1, THREADS_MAX),
             memory_bytes: self.memory_bytes,
             charge,
+            gap_ms: 0,
         };
         if task.attempts.len() >= ATTEMPT_RECORDS_MAX {
             // At most two attempts run at once, so a finished one exists.
@@ -230,16 +276,19 @@ impl RenewLeases {
                 continue;
             }
             let longest = state.longest(&attempt.task);
-            let mut gap_ms = 0;
+            let counts_gaps = state.level() >= CHARGES_LEVEL;
             state.update_task(&attempt.task, |task| {
-                if let Some(lease) = lease_mut(task, attempt.attempt) {
+                if let Some(lease) = task.lease_mut(attempt.attempt) {
                     let (last, before) =
                         (lease.leased_at.saturating_add(longest), lease.expires_at);
                     lease.expires_at = before.max(self.expires_at.min(last));
-                    gap_ms = self.now.min(lease.expires_at).saturating_sub(before);
+                    if counts_gaps {
+                        // A new leader renews leases that have ended during an outage.
+                        let gap_ms = self.now.min(lease.expires_at).saturating_sub(before);
+                        lease.gap_ms = lease.gap_ms.saturating_add(gap_ms);
+                    }
                 }
             });
-            state.note_gap(*attempt, gap_ms);
         }
         Ok(Outcome::Renewed { lost })
     }
@@ -249,11 +298,6 @@ impl RenewLeases {
 
 impl CompleteTask {
     pub(super) fn apply(&self, state: &mut State) -> Step {
-        self.end(state, None)
-    }
-
-    /// As `apply`, with the attempt's processor time if its worker reported that.
-    pub(super) fn end(&self, state: &mut State, processor_ms: Option<u64>) -> Step {
         let (id, now) = (self.task, self.now);
         let attempt = AttemptRef::new(id, self.attempt);
         if state.check_completion(attempt, &self.worker, &self.completion)? {
@@ -264,7 +308,7 @@ impl CompleteTask {
         }
         let (task, lease) = state.check_running(attempt)?;
         let (kind, lease) = (task.kind, lease.clone());
-        let prove_us = state.one_thread_us(&kind, &self.timings, lease.threads, processor_ms);
+        let prove_us = state.one_thread_us(&kind, &self.timings, lease.threads, self.processor_ms);
         let tenant = task.tenant.clone();
         let queued_ms = lease.leased_at.saturating_sub(task.submitted_at);
         let stop = others(task, self.attempt);
@@ -291,6 +335,9 @@ impl CompleteTask {
         });
         let done = || TaskState::Done(self.completion.clone());
         state.finish_task(&id, rejection.map_or_else(done, TaskState::Failed), now);
+        if let Some(processor_ms) = self.processor_ms {
+            state.bill_time(&id, processor_ms);
+        }
         Ok(Outcome::Completed { stop, leaf })
     }
 
@@ -314,7 +361,11 @@ impl CompleteTask {
         let prove_us = measured.prove_us;
         // The pace predicts other circuits, which a processor may have to prove.
         if !self.timings.contains_key(&Stage::Gpu) {
-            state.facts_mut().proving_speed.count(work, prove_us);
+            state
+                .facts_mut()
+                .schedule
+                .proving_speed
+                .count(work, prove_us);
         }
     }
 }
@@ -437,17 +488,6 @@ impl State {
             _ => None,
         }
     }
-}
-
-fn lease_mut(task: &mut TaskRecord, attempt: u32) -> Option<&mut Lease> {
-    let first = match &mut task.state {
-        TaskState::Leased(lease) => Some(lease),
-        _ => None,
-    };
-    first
-        .into_iter()
-        .chain(&mut task.second)
-        .find(|lease| lease.attempt == attempt)
 }
 
 /// Returns the task's other running attempts.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::{FailAttempt, Step, within};
 use crate::limits::{
@@ -15,13 +15,17 @@ use crate::{
 
 /// Records the certificate with which a worker has joined. The worker chooses its name, so only this
 /// record leads from a name to a certificate, and from a revoked certificate to its leases.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct NoteWorker {
     /// The worker.
+    #[n(0)]
     pub worker: WorkerId,
     /// Its certificate; `None` inside a coordinator's process.
+    #[n(1)]
     pub certificate: Option<CertificateFacts>,
     /// When the command was proposed.
+    #[n(2)]
     pub now: Millis,
 }
 
@@ -32,11 +36,11 @@ impl NoteWorker {
         let name = self.certificate.as_ref().map_or(0, |it| it.name.len());
         let max = SUBJECT_BYTES_MAX as u64;
         within("bytes of a certificate's name", name as u64, max)?;
-        let workers = &state.facts().certificates.workers;
+        let workers = &state.facts().processes.certificates.workers;
         if workers.len() >= NOTED_WORKERS_MAX && !workers.contains_key(&self.worker) {
             state.forget_a_worker();
         }
-        let workers = &mut state.facts_mut().certificates.workers;
+        let workers = &mut state.facts_mut().processes.certificates.workers;
         let record = workers.entry(self.worker.clone()).or_default();
         record.is_local = self.certificate.is_none();
         record.noted_at = self.now;
@@ -58,11 +62,11 @@ impl NoteWorker {
 impl State {
     /// Adds a revocation, and queues the tasks of the workers that it covers again.
     pub(super) fn revoke(&mut self, what: Revoked, at: Millis) -> Result<(), Refusal> {
-        let revoked = &mut self.facts_mut().certificates.revocations.revoked;
+        let revoked = &mut self.facts_mut().processes.certificates.revocations.revoked;
         let count = revoked.len() as u64 + u64::from(!revoked.contains(&what));
         within("revoked certificates and tokens", count, REVOKED_MAX)?;
         revoked.insert(what);
-        let workers = Vec::from_iter(self.facts().certificates.workers.keys().cloned());
+        let workers = Vec::from_iter(self.facts().processes.certificates.workers.keys().cloned());
         self.take_back_from_revoked(workers, at.max(self.time()));
         Ok(())
     }
@@ -81,6 +85,7 @@ impl State {
                     problem: Problem::new(codes::HANDED_BACK, detail.clone()),
                     retryable: true,
                     now,
+                    processor_ms: None,
                 };
                 // Ending a circuit's preparation may already have ended this attempt.
                 let _ended = handed_back.apply(self);
@@ -91,7 +96,7 @@ impl State {
     /// Forgets the oldest name of the certificate with the most names. So a holder that joins under ever new
     /// names pushes out only its own.
     fn forget_a_worker(&mut self) {
-        let workers = &mut self.facts_mut().certificates.workers;
+        let workers = &mut self.facts_mut().processes.certificates.workers;
         let mut names = BTreeMap::<Option<CertificateId>, Vec<_>>::new();
         for (worker, record) in workers.iter() {
             let of_certificate = names.entry(record.current().map(|it| it.id)).or_default();
@@ -115,6 +120,7 @@ impl State {
                 (&entry.act, token.map(str::parse))
             {
                 let signed = facts
+                    .processes
                     .certificates
                     .revocations
                     .early_tokens

@@ -7,7 +7,7 @@ use crate::limits::ATTEMPT_MS_MIN;
 use crate::{AttemptRef, Lease, Millis, Problem, State, codes};
 
 /// The level that introduced these rules.
-const LEVEL: u32 = 9;
+pub(super) const CHARGES_LEVEL: u32 = 9;
 
 /// Failures that another attempt may avoid, but that a plugin or an input can cause at will. Commands
 /// depend on this list, so a change needs a new level.
@@ -79,9 +79,10 @@ impl State {
         let capped = used_until(&lease, now);
         // Time after the lease's end or the task's deadline passed only because no leader acted.
         let end = now.min(lease.expires_at).min(deadline.unwrap_or(now));
-        let gaps = self.facts().lease_gaps.get(&attempt).copied().unwrap_or(0);
-        let lasted = end.saturating_sub(lease.leased_at).saturating_sub(gaps);
-        let (share, quota) = match (charge, self.level() >= LEVEL) {
+        let lasted = end
+            .saturating_sub(lease.leased_at)
+            .saturating_sub(lease.gap_ms);
+        let (share, quota) = match (charge, self.level() >= CHARGES_LEVEL) {
             (Charge::Outage, _) | (Charge::Fault, true) => (capped, 0),
             (Charge::Overlong, true) => (capped.max(lasted), 0),
             (Charge::Full { processor_ms }, true) => {
@@ -93,14 +94,6 @@ impl State {
         self.settle_share(&tenant, &lease, share);
         if let Some(usage) = self.usage_mut(&tenant) {
             usage.correct(now, &lease, quota);
-        }
-    }
-
-    /// Notes that a lease was renewed after its end, as a new leader does after an outage.
-    pub(super) fn note_gap(&mut self, attempt: AttemptRef, gap_ms: Millis) {
-        if gap_ms > 0 && self.level() >= LEVEL {
-            let gaps = self.facts_mut().lease_gaps.entry(attempt).or_default();
-            *gaps = gaps.saturating_add(gap_ms);
         }
     }
 }

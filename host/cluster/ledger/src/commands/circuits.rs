@@ -1,58 +1,46 @@
 //! Circuits: registration, and the end of their preparation.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::Step;
+use crate::codec::is_default;
 use crate::state::Evictable;
 use crate::task::new_task;
 use crate::{
-    CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest, Measured, Millis, Outcome,
-    PendingUploads, PluginRecord, PluginState, Problem, Refusal, State, TaskId, TaskKind,
-    TaskState, TenantId,
+    CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest, Millis, Outcome, PendingUploads,
+    PluginRecord, PluginState, Problem, Refusal, State, TaskId, TaskKind, TaskState, TenantId,
 };
 
 /// Registers a circuit of a ready plugin and queues its preparation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct RegisterCircuit {
     /// The plugin.
+    #[n(0)]
     pub plugin: Digest,
     /// The parameters as canonical JSON, in the depot.
+    #[n(1)]
     pub params: Digest,
     /// Fresh id for the preparation; unused when the circuit is known.
+    #[n(2)]
     pub task: TaskId,
     /// When the command was proposed.
+    #[n(3)]
     pub now: Millis,
     /// The tenant whose share the preparation uses.
+    #[n(4)]
     pub tenant: TenantId,
-}
-
-/// Registers a circuit as [`RegisterCircuit`] does, and counts the bytes of its parameters.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RegisterWeighed {
-    /// The registration.
-    pub register: RegisterCircuit,
-    /// The size of the parameters.
+    /// The size of the parameters; 0 if unknown.
+    #[cbor(n(5), skip_if = "is_default")]
     pub params_bytes: u64,
-}
-
-// === impl RegisterWeighed ===
-
-impl RegisterWeighed {
-    pub(super) fn apply(&self, state: &mut State) -> Step {
-        self.register.register(state, self.params_bytes)
-    }
 }
 
 // === impl RegisterCircuit ===
 
 impl RegisterCircuit {
     pub(super) fn apply(&self, state: &mut State) -> Step {
-        self.register(state, 0)
-    }
-
-    fn register(&self, state: &mut State, params_bytes: u64) -> Step {
         let (plugin, params, task, now) = (self.plugin, self.params, self.task, self.now);
-        let tenant = &self.tenant;
+        let (tenant, params_bytes) = (&self.tenant, self.params_bytes);
         state.check_active(tenant)?;
         state.check_usable(&plugin, tenant)?;
         let circuit = CircuitId::of(&plugin, &params);
@@ -76,14 +64,13 @@ impl RegisterCircuit {
         let forgotten = state.check_circuit_room(tenant, &circuit, params_bytes, &none, now)?;
         state.forget_circuits(tenant, &forgotten, now);
         state.insert_circuit(CircuitRecord {
-            id: circuit,
-            plugin,
-            params,
             task: Some(task),
-            registered_at,
-            state: CircuitState::Preparing,
-            measured: Measured::default(),
-            tenant: owner,
+            ..CircuitRecord::renewing(
+                state.circuit(&circuit),
+                (plugin, params),
+                owner,
+                registered_at,
+            )
         });
         let evictable = Evictable {
             is_usable: true,

@@ -1,6 +1,6 @@
 //! The cluster itself: administrative acts outside the ledger, the archive, the level.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::tenants::check_actor;
 use super::{RecordCircuitSize, Step, within};
@@ -12,36 +12,46 @@ use crate::{
 /// Records an administrative act that was done outside the ledger: to members, disks or
 /// certificates. A sender that missed the answer repeats the command with the same time, and the
 /// act is recorded once.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct RecordAction {
     /// The act to record.
+    #[n(0)]
     pub act: AuditAction,
     /// The caller to record in the audit log.
+    #[n(1)]
     pub actor: String,
     /// When the act was done, by the clock of the member that did it. It does not advance the
     /// ledger's time, which follows the leader's clock.
+    #[n(2)]
     pub at: Millis,
 }
 
 /// Records how much of the audit log the archive has stored.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct ArchiveEntries {
     /// The number of the last archived act.
+    #[n(0)]
     pub through: u64,
 }
 
 /// Records which archive holds the history, and that archive's counter. It is proposed before
 /// archived records are dropped from the ledger.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct MarkArchive {
     /// The id and counter that the archive's database reported.
+    #[n(0)]
     pub mark: ArchiveMark,
 }
 
 /// Raises the cluster's level, when every member's build has it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct RaiseLevel {
     /// The new level. A level below the current one changes nothing.
+    #[n(0)]
     pub level: u32,
 }
 
@@ -71,7 +81,7 @@ impl RecordAction {
             let (concerned, act) = (TenantId::default(), self.act.clone());
             facts.audit_log.add(self.at, &self.actor, concerned, act);
             if let AuditAction::ArchiveAccepted { mark } = self.act {
-                facts.archive = mark;
+                facts.storage.archive = mark;
             }
         }
         Ok(Outcome::ActionRecorded)
@@ -93,7 +103,7 @@ impl MarkArchive {
     /// The first archive to be marked becomes the cluster's archive. Only [`AuditAction::ArchiveAccepted`]
     /// replaces it.
     pub(super) fn apply(&self, state: &mut State) -> Step {
-        let known = state.facts_mut().archive.get_or_insert(self.mark);
+        let known = state.facts_mut().storage.archive.get_or_insert(self.mark);
         let noted = known.archive == self.mark.archive;
         if noted {
             known.through = known.through.max(self.mark.through);
@@ -110,7 +120,7 @@ impl RaiseLevel {
         let had_readers = state.has_readers();
         let facts = state.facts_mut();
         if facts.level < crate::BILL_LEVEL && self.level >= crate::BILL_LEVEL {
-            facts.bills.since = facts.time;
+            facts.tenants.bills.since = facts.time;
         }
         let could_revoke = facts.level >= REVOCATION_LEVEL;
         let had_evictables = facts.level >= RecordCircuitSize::LEVEL;

@@ -1,7 +1,7 @@
 //! Ends of an attempt without a result: failed, expired and returned ones, and their consequences
 //! for the task.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::Step;
 use super::attempts::others;
@@ -13,92 +13,119 @@ use crate::{
 };
 
 /// Ends an attempt without a result.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct FailAttempt {
     /// The task.
+    #[n(0)]
     pub task: TaskId,
     /// The attempt.
+    #[n(1)]
     pub attempt: u32,
     /// The worker that held the lease.
+    #[n(2)]
     pub worker: WorkerId,
     /// The reason for the failure. The code `task.handed_back` counts as a return, not a strike.
     /// An [`Outage`] counts as neither.
+    #[n(3)]
     pub problem: Problem,
     /// Whether another attempt could end differently.
+    #[n(4)]
     pub retryable: bool,
     /// When the command was proposed.
+    #[n(5)]
     pub now: Millis,
+    /// The attempt's processor time, if its worker reported it. It is billed if the task fails with this attempt.
+    #[n(6)]
+    pub processor_ms: Option<u64>,
 }
 
 /// Ends an attempt whose worker cannot run the task. The next attempt goes to a worker with at least
 /// the memory that this worker reported as needed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct OutgrowWorker {
     /// The task.
+    #[n(0)]
     pub task: TaskId,
     /// The attempt.
+    #[n(1)]
     pub attempt: u32,
     /// The worker that held the lease.
+    #[n(2)]
     pub worker: WorkerId,
     /// The problem that the worker reported.
+    #[n(3)]
     pub problem: Problem,
     /// The memory that the task needs; 0 if the worker lacks something else.
+    #[n(4)]
     pub needed_bytes: u64,
     /// When the command was proposed.
+    #[n(5)]
     pub now: Millis,
 }
 
 /// Takes a lease away.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct ExpireLease {
     /// The task.
+    #[n(0)]
     pub task: TaskId,
     /// The attempt.
+    #[n(1)]
     pub attempt: u32,
     /// Why the lease is taken away.
+    #[n(2)]
     pub reason: Expiry,
     /// When the command was proposed.
+    #[n(3)]
     pub now: Millis,
-}
-
-/// Takes a lease away as [`ExpireLease`] does, but a lost worker is no strike against the task.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LoseLease {
-    /// The lease, and why it is taken away.
-    pub expired: ExpireLease,
-    /// The number of lost workers at which the task fails.
-    pub losses_max: u32,
+    /// The number of lost workers at which the task fails. Without it, a lost worker is a strike against the task.
+    #[n(4)]
+    pub losses_max: Option<u32>,
 }
 
 /// Why a lease is taken away.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(index_only)]
 pub enum Expiry {
     /// The lease's deadline passed.
+    #[n(0)]
     Deadline,
     /// The worker joined again without the attempt.
+    #[n(1)]
     WorkerRestarted,
     /// The worker joined again without the attempt, after the leader changed or was restarted too.
     /// This is no evidence against the task, so it counts as a return, not a strike.
+    #[n(2)]
     NodeRestarted,
 }
 
 /// Fails a task whose deadline passed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct ExpireTask {
     /// The task.
+    #[n(0)]
     pub task: TaskId,
     /// When the command was proposed.
+    #[n(1)]
     pub now: Millis,
 }
 
 /// Fails a queued inspection or preparation that no joined worker has the memory for.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct RefuseTask {
     /// The task.
+    #[n(0)]
     pub task: TaskId,
     /// The memory of the largest worker.
+    #[n(1)]
     pub largest_bytes: u64,
     /// When the command was proposed.
+    #[n(2)]
     pub now: Millis,
 }
 
@@ -121,10 +148,14 @@ enum Cost {
 
 impl FailAttempt {
     pub(super) fn apply(&self, state: &mut State) -> Step {
-        self.end(state, 0)
+        let outcome = self.end(state)?;
+        if let Some(processor_ms) = self.processor_ms {
+            state.bill_time(&self.task, processor_ms);
+        }
+        Ok(outcome)
     }
 
-    pub(super) fn end(&self, state: &mut State, processor_ms: u64) -> Step {
+    fn end(&self, state: &mut State) -> Step {
         let attempt = AttemptRef::new(self.task, self.attempt);
         let kind = state.check_holder(attempt, &self.worker)?.0.kind;
         if !self.retryable && state.doubt_offer(&kind, &self.problem, self.now) {
@@ -145,7 +176,11 @@ impl FailAttempt {
         }
         let charge = match cost {
             Cost::Outage => Charge::Outage,
-            _ => Charge::of_failure(&self.problem, self.retryable, processor_ms),
+            _ => Charge::of_failure(
+                &self.problem,
+                self.retryable,
+                self.processor_ms.unwrap_or(0),
+            ),
         };
         state.settle_attempt(attempt, charge, self.now);
         Ok(state.end_attempt(attempt, &self.problem, cost, self.now))
@@ -160,8 +195,9 @@ impl OutgrowWorker {
     pub(super) fn apply(&self, state: &mut State) -> Step {
         let attempt = AttemptRef::new(self.task, self.attempt);
         state.check_holder(attempt, &self.worker)?;
-        let needed = state.facts_mut().needs.entry(self.task).or_default();
-        *needed = self.needed_bytes.max(*needed);
+        state.update_task(&self.task, |task| {
+            task.needed_bytes = task.needed_bytes.max(Some(self.needed_bytes));
+        });
         // The worker may have recorded the circuit or made its keys.
         state.settle_attempt(attempt, Charge::DURATION, self.now);
         Ok(state.end_attempt(attempt, &self.problem, Cost::Return, self.now))
@@ -172,10 +208,7 @@ impl OutgrowWorker {
 
 impl ExpireLease {
     pub(super) fn apply(&self, state: &mut State) -> Step {
-        self.end(state, Cost::Strike)
-    }
-
-    fn end(&self, state: &mut State, cost_of_lost_worker: Cost) -> Step {
+        let cost_of_lost_worker = self.losses_max.map_or(Cost::Strike, Cost::Loss);
         let attempt = AttemptRef::new(self.task, self.attempt);
         let (_, lease) = state.check_running(attempt)?;
         if self.reason == Expiry::Deadline && self.now < lease.expires_at {
@@ -210,14 +243,6 @@ impl ExpireLease {
     }
 }
 
-// === impl LoseLease ===
-
-impl LoseLease {
-    pub(super) fn apply(&self, state: &mut State) -> Step {
-        self.expired.end(state, Cost::Loss(self.losses_max))
-    }
-}
-
 // === impl ExpireTask ===
 
 impl ExpireTask {
@@ -245,7 +270,9 @@ impl RefuseTask {
         let task = state.unfinished(id)?;
         let waits = matches!(task.state, TaskState::Queued { .. })
             && !matches!(task.kind, TaskKind::Prove { .. });
-        let needed = state.needed(id).filter(|needed| waits && *needed > largest);
+        let needed = task
+            .needed_bytes
+            .filter(|needed| waits && *needed > largest);
         let needed = needed.ok_or(Refusal::NotWaiting(*id))?;
         let detail = format!(
             "parameters, keys and a proof of the circuit take about {needed} bytes of memory, the \
@@ -281,7 +308,9 @@ impl State {
         let (kind, stop) = (task.kind, others(task, attempt.attempt));
         let strikes = task.strikes + u32::from(cost == Cost::Strike);
         let returns = task.returns + u32::from(cost == Cost::Return);
-        let losses = self.losses(id).saturating_add(1);
+        let losses = task
+            .losses
+            .saturating_add(u32::from(matches!(cost, Cost::Loss(_))));
         let verdict = match cost {
             // A second attempt that still runs may succeed.
             Cost::Loss(most) => (losses >= most && stop.is_empty()).then(|| lost(losses, problem)),
@@ -289,12 +318,10 @@ impl State {
             Cost::Final => Some(problem.clone()),
             Cost::Strike | Cost::Return => exhausted(strikes, returns, problem),
         };
-        if let Cost::Loss(_) = cost {
-            self.facts_mut().losses.insert(*id, losses);
-        }
         self.update_task(id, |task| {
             task.strikes = strikes;
             task.returns = returns;
+            task.losses = losses;
             if verdict.is_none() {
                 let failures = match cost {
                     Cost::Strike => strikes,
@@ -356,7 +383,6 @@ impl State {
         });
         for attempt in cut_off {
             self.settle_attempt(attempt, charge, now);
-            self.facts_mut().lease_gaps.remove(&attempt);
         }
     }
 
@@ -367,8 +393,6 @@ impl State {
         problem: Option<Problem>,
         now: Millis,
     ) {
-        let gaps = &mut self.facts_mut().lease_gaps;
-        gaps.remove(&AttemptRef { task, attempt });
         self.update_task(&task, |task| {
             let record = task.attempts.iter_mut().find(|old| old.attempt == attempt);
             if let Some(record) = record

@@ -10,7 +10,7 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::quotas::quota;
 use super::{Step, within};
@@ -25,24 +25,32 @@ use crate::{
 };
 
 /// Records the size of the blobs that a circuit's preparation stored, and makes room for them.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct RecordCircuitSize {
     /// The circuit.
+    #[n(0)]
     pub circuit: CircuitId,
     /// The size of its canonical bytes and its report.
+    #[n(1)]
     pub bytes: u64,
     /// When the command was proposed.
+    #[n(2)]
     pub now: Millis,
 }
 
 /// Records a use of a ready circuit that makes no task, such as a verification.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct UseCircuit {
     /// The circuit.
+    #[n(0)]
     pub circuit: CircuitId,
     /// Whether to keep the circuit for as long as its plugin.
+    #[n(1)]
     pub keep: bool,
     /// When the command was proposed.
+    #[n(2)]
     pub now: Millis,
 }
 
@@ -206,7 +214,7 @@ impl State {
         for id in ids {
             let bytes = self.evictable(id).map_or(0, |evictable| evictable.bytes());
             let took = forgetting_ms(bytes.max(FORGET_BYTES_MIN));
-            let paid_at = &mut self.facts_mut().evictables.paid_at;
+            let paid_at = &mut self.facts_mut().circuits.evictions_paid_at;
             let paid_at = paid_at.entry(tenant.clone()).or_default();
             *paid_at = now.max(*paid_at).saturating_add(took);
             self.remove_circuit(id);
@@ -317,7 +325,7 @@ impl State {
 
     /// Returns how long a tenant needs to pay off the bytes of its forgotten circuits.
     fn debt_ms(&self, tenant: &TenantId, now: Millis) -> Millis {
-        let paid_at = self.facts().evictables.paid_at.get(tenant);
+        let paid_at = self.facts().circuits.evictions_paid_at.get(tenant);
         paid_at.map_or(0, |paid_at| paid_at.saturating_sub(now))
     }
 }

@@ -6,7 +6,7 @@
 //! later than the next start of the busy tenants. So the first task of a returning tenant is leased
 //! next.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::tenants::check_weight;
 use super::{Step, within};
@@ -14,11 +14,14 @@ use crate::limits::{SHARES_KEPT, TENANTS_MAX, WEIGHT_DEFAULT};
 use crate::{FairShare, Lease, Millis, Outcome, State, TenantId};
 
 /// Sets a tenant's weight.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct SetWeight {
     /// The tenant.
+    #[n(0)]
     pub tenant: TenantId,
     /// The tenant's share of the cluster when several tenants have queued tasks: 1 to `WEIGHT_MAX`.
+    #[n(1)]
     pub weight: u32,
 }
 
@@ -53,11 +56,16 @@ impl SetWeight {
     pub(super) fn apply(&self, state: &mut State) -> Step {
         let (tenant, weight) = (&self.tenant, self.weight);
         check_weight(weight)?;
-        let tenants = &state.facts().tenants;
+        let tenants = &state.facts().tenants.records;
         let count = tenants.len() as u64 + u64::from(!tenants.contains_key(tenant));
         within("tenants", count, TENANTS_MAX)?;
         state.rescale_share(tenant, weight);
-        let record = state.facts_mut().tenants.entry(tenant.clone()).or_default();
+        let record = state
+            .facts_mut()
+            .tenants
+            .records
+            .entry(tenant.clone())
+            .or_default();
         record.weight = weight;
         Ok(Outcome::WeightSet)
     }
@@ -78,15 +86,18 @@ impl State {
         let owed = u128::from(owed) * u128::from(share.weight) / u128::from(weight.max(1));
         let owed = u64::try_from(owed).unwrap_or(u64::MAX);
         let finish = virtual_time.saturating_add(owed);
-        self.facts_mut().shares.insert(tenant.clone(), finish);
+        self.facts_mut()
+            .schedule
+            .shares
+            .insert(tenant.clone(), finish);
     }
 
     /// Charges a tenant for a lease.
     pub(super) fn charge(&mut self, tenant: &TenantId, charge: u64, now: Millis) {
         let mut share = self.share(tenant);
         let facts = self.facts_mut();
-        facts.virtual_time = share.lease(facts.virtual_time, charge);
-        let known = facts.shares.insert(tenant.clone(), share.finish);
+        facts.schedule.virtual_time = share.lease(facts.schedule.virtual_time, charge);
+        let known = facts.schedule.shares.insert(tenant.clone(), share.finish);
         if let Some(usage) = self.usage_mut(tenant) {
             usage.spend(now, charge);
         }
@@ -114,7 +125,7 @@ impl State {
         let share = self.share(tenant);
         let (less, more) = (share.length(lease.charge), share.length(used));
         let more_first = self.has_level_2();
-        if let Some(finish) = self.facts_mut().shares.get_mut(tenant) {
+        if let Some(finish) = self.facts_mut().schedule.shares.get_mut(tenant) {
             // After a weight was lowered, `less` may be more than `finish`.
             *finish = match more_first {
                 true => finish.saturating_add(more).saturating_sub(less),
@@ -126,9 +137,9 @@ impl State {
     /// Drops the shares of tenants without debt. They do not affect the order of leasing.
     fn drop_settled(&mut self) {
         let facts = self.facts_mut();
-        if facts.shares.len() > SHARES_KEPT {
-            let now = facts.virtual_time;
-            facts.shares.retain(|_, finish| *finish > now);
+        if facts.schedule.shares.len() > SHARES_KEPT {
+            let now = facts.schedule.virtual_time;
+            facts.schedule.shares.retain(|_, finish| *finish > now);
         }
     }
 }
@@ -153,10 +164,10 @@ mod tests {
         let owed = state.share(&tenant(5)).finish;
         // Virtual time reaches the other tenants' `finish`, so their shares can be dropped.
         state.charge(&tenant(0), 10, 1);
-        assert_eq!(state.facts().virtual_time, owed);
-        assert_eq!(state.facts().shares.len(), SHARES_KEPT + 1);
+        assert_eq!(state.facts().schedule.virtual_time, owed);
+        assert_eq!(state.facts().schedule.shares.len(), SHARES_KEPT + 1);
         state.charge(&tenant(SHARES_KEPT + 1), 10, 1);
-        assert_eq!(state.facts().shares.len(), 2);
+        assert_eq!(state.facts().schedule.shares.len(), 2);
     }
 
     #[test]
@@ -167,7 +178,7 @@ mod tests {
         state.charge(&lowered, 1000, 1);
         state.charge(&other, 400, 1);
         state.charge(&other, 400, 1);
-        assert_eq!(state.facts().virtual_time, 400_000);
+        assert_eq!(state.facts().schedule.virtual_time, 400_000);
         let lower = SetWeight {
             tenant: lowered.clone(),
             weight: 10,
@@ -182,6 +193,7 @@ mod tests {
             threads: 1,
             memory_bytes: 0,
             charge: 1000,
+            gap_ms: 0,
         };
         // The lease used half of its charge. Virtual time has passed four fifths of that half.
         state.settle_charge(&lowered, &lease, 500, 1);

@@ -3,7 +3,7 @@
 use aureole_receipts::limits::{BUILD_BYTES_MAX, LEAVES_MAX};
 use aureole_receipts::{Leaf, commit};
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::Step;
 use crate::limits::BUILDS_MAX;
@@ -12,9 +12,11 @@ use crate::{
 };
 
 /// Records that a plugin is anonymous, so that its leaves hide the digests of its proofs.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct NoteAnonymous {
     /// The plugin.
+    #[n(0)]
     pub component: Digest,
 }
 
@@ -22,10 +24,10 @@ pub struct NoteAnonymous {
 
 impl NoteAnonymous {
     pub(super) fn apply(&self, state: &mut State) -> Step {
-        state
-            .plugin(&self.component)
-            .ok_or(Refusal::UnknownPlugin(self.component))?;
-        state.facts_mut().anonymous.insert(self.component);
+        let plugin = state.plugin_mut(&self.component);
+        plugin
+            .ok_or(Refusal::UnknownPlugin(self.component))?
+            .is_anonymous = true;
         Ok(Outcome::PluginConfigured)
     }
 }
@@ -35,7 +37,8 @@ impl NoteAnonymous {
 impl State {
     /// Says whether a plugin's leaves hide the digests of its proofs.
     pub fn is_anonymous(&self, component: &Digest) -> bool {
-        self.facts().anonymous.contains(component)
+        self.plugin(component)
+            .is_some_and(|plugin| plugin.is_anonymous)
     }
 
     /// Appends the leaf of a proof that is being accepted; other results have none.
@@ -79,13 +82,18 @@ impl State {
             value: LEAVES_MAX + 1,
             max: LEAVES_MAX,
         };
-        let index = self.facts_mut().tree.append(leaf.hash()).map_err(full)?;
+        let index = self
+            .facts_mut()
+            .proof_log
+            .tree
+            .append(leaf.hash())
+            .map_err(full)?;
         self.note_build(build, &acceptance.verifier);
         Ok(Some(Box::new(LogLeaf { index, leaf })))
     }
 
     fn note_build(&mut self, digest: Digest, name: &str) {
-        let builds = &mut self.facts_mut().builds;
+        let builds = &mut self.facts_mut().proof_log.builds;
         if name.len() <= BUILD_BYTES_MAX && builds.len() < BUILDS_MAX {
             builds.entry(digest).or_insert_with(|| name.to_owned());
         }

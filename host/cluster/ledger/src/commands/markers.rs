@@ -3,29 +3,36 @@
 //! The leader commits a marker here before it writes the marker to a service. So a marker that the
 //! ledger lacks was written by another copy of the cluster.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::Step;
 use crate::limits::CLAIMS_KEPT;
 use crate::{Outcome, State};
 
 /// A service that a copy of the cluster can reach too, because it has the same configuration.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[cbor(index_only)]
 pub enum SharedService {
     /// The prefix in the object store.
+    #[n(0)]
     Store,
     /// The database in PostgreSQL.
+    #[n(1)]
     Archive,
 }
 
 /// Records a marker that the leader is about to write.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct RecordMarker {
     /// Where it will be written.
+    #[n(0)]
     pub service: SharedService,
     /// The new marker.
+    #[n(1)]
     pub marker: u64,
     /// The cluster's markers that the service has now. They stay known however many writes fail.
+    #[n(2)]
     pub standing: Vec<u64>,
 }
 
@@ -38,6 +45,7 @@ impl RecordMarker {
     pub(super) fn apply(&self, state: &mut State) -> Step {
         let markers = state
             .facts_mut()
+            .storage
             .ownership_markers
             .entry(self.service)
             .or_default();
@@ -58,6 +66,7 @@ impl State {
     /// Returns this cluster's newest markers on a service, oldest first.
     pub fn ownership_markers(&self, service: SharedService) -> &[u64] {
         self.facts()
+            .storage
             .ownership_markers
             .get(&service)
             .map_or(&[], Vec::as_slice)

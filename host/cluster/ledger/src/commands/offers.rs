@@ -3,7 +3,7 @@
 //! The circuit stays `Preparing`, so no client sees the key, and no proof can complete or enter the log of proofs.
 //! If the preparation does not complete with that key, the proofs wait for their circuit again, at no charge.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::Step;
 use crate::{
@@ -16,15 +16,20 @@ const DOUBT_LEVEL: u32 = 11;
 
 /// Records the key that a running preparation has made. The attempt only waits from now on, so it takes nothing of
 /// its worker. While an earlier offer stands, this changes nothing.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct OfferKey {
     /// The attempt of the preparation.
+    #[n(0)]
     pub attempt: AttemptRef,
     /// The worker that holds the lease.
+    #[n(1)]
     pub worker: WorkerId,
     /// What the preparation found. It has no report yet.
+    #[n(2)]
     pub facts: CircuitFacts,
     /// When the command was proposed.
+    #[n(3)]
     pub now: Millis,
 }
 
@@ -37,8 +42,9 @@ impl OfferKey {
             return Err(Refusal::CompletionMismatch(task.id));
         };
         state.check_unrevoked(&self.facts.key_digest)?;
-        let offers = &mut state.facts_mut().offers;
-        offers.entry(circuit).or_insert_with(|| self.clone());
+        if state.offer_of(&circuit).is_none() {
+            state.set_offer(&circuit, Some(self.clone()));
+        }
         state.release_waiting(&circuit);
         Ok(Outcome::KeyOffered)
     }
@@ -47,22 +53,17 @@ impl OfferKey {
 // === impl State ===
 
 impl State {
-    /// Returns the keys that wait for their confirmation.
-    pub fn offers(&self) -> impl Iterator<Item = &OfferKey> {
-        self.facts().offers.values()
-    }
-
     /// Returns the unconfirmed key that a proof would be made with.
     pub fn offer_for(&self, kind: &TaskKind) -> Option<&OfferKey> {
         match kind {
-            TaskKind::Prove { circuit, .. } => self.facts().offers.get(circuit),
+            TaskKind::Prove { circuit, .. } => self.offer_of(circuit),
             TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. } => None,
         }
     }
 
     /// Returns the record and the facts of a circuit whose proofs may run. Its key may be unconfirmed.
     pub fn provable_circuit(&self, id: &CircuitId) -> Option<(&CircuitRecord, &CircuitFacts)> {
-        let offered = || Some((self.circuit(id)?, &self.facts().offers.get(id)?.facts));
+        let offered = || Some((self.circuit(id)?, &self.offer_of(id)?.facts));
         self.ready_circuit(id).or_else(offered)
     }
 
@@ -89,7 +90,7 @@ impl State {
         now: Millis,
     ) {
         let proofs = self.waiting_for(circuit);
-        let Some(offer) = self.facts_mut().offers.remove(circuit) else {
+        let Some(offer) = self.set_offer(circuit, None) else {
             return;
         };
         let key = |facts: &CircuitFacts| (facts.circuit_digest, facts.key_digest);

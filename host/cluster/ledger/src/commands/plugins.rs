@@ -1,39 +1,48 @@
 //! Plugins: registration, and the end of their inspection.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::Step;
 use crate::limits::{LATER_SIGNERS_MAX, PLUGINS_MAX};
 use crate::plugin::{is_name, is_version};
 use crate::task::new_task;
 use crate::{
-    CircuitId, CircuitRecord, CircuitState, Completion, Digest, Measured, Millis, Outcome,
-    PendingUploads, PluginFacts, PluginRecord, PluginSettings, PluginState, Problem, Refusal,
-    Signer, State, TaskId, TaskKind, TenantId, codes,
+    CircuitId, CircuitRecord, CircuitState, Completion, Digest, Millis, Outcome, PendingUploads,
+    PluginFacts, PluginRecord, PluginSettings, PluginState, Problem, Refusal, Signer, State,
+    TaskId, TaskKind, TenantId, codes,
 };
 
 /// Registers a component and queues its inspection. The bytes are in the depot.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct RegisterPlugin {
     /// The component.
+    #[n(0)]
     pub component: Digest,
     /// The component's size in bytes.
+    #[n(1)]
     pub bytes: u64,
     /// Fresh id for the inspection; unused when the plugin is known.
+    #[n(2)]
     pub task: TaskId,
     /// When the command was proposed.
+    #[n(3)]
     pub now: Millis,
     /// The tenant whose share the inspection uses.
+    #[n(4)]
     pub tenant: TenantId,
 }
 
 /// Records the publisher that signed a component. The signature was verified before this was
 /// proposed. Below level 10, only the first publisher is kept.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct SignPlugin {
     /// The plugin.
+    #[n(0)]
     pub component: Digest,
     /// The publisher that signed the component.
+    #[n(1)]
     pub signer: Signer,
 }
 
@@ -93,16 +102,13 @@ impl RegisterPlugin {
             state.forget_plugin(unused);
         }
         owners.entry(tenant.clone()).or_default();
-        let known = known.as_ref();
+        let known = known.unwrap_or_else(|| PluginRecord::new(component, task, self.now));
         state.insert_plugin(PluginRecord {
-            component,
             bytes: self.bytes,
-            registered_at: known.map_or(self.now, |plugin| plugin.registered_at),
             task,
             state: PluginState::Inspecting,
-            facts: known.and_then(|plugin| plugin.facts.clone()),
-            signer: known.and_then(|plugin| plugin.signer),
             owners,
+            ..known
         });
         let kind = TaskKind::InspectPlugin { plugin: component };
         state.insert_task(new_task(task, kind, tenant.clone(), self.now));
@@ -117,15 +123,12 @@ impl RegisterPlugin {
 
 impl SignPlugin {
     pub(super) fn apply(&self, state: &mut State) -> Step {
+        let keeps_later_ones = state.level() >= PluginSettings::LEVEL;
         let plugin = state.plugin_mut(&self.component);
         let plugin = plugin.ok_or(Refusal::UnknownPlugin(self.component))?;
         let first = *plugin.signer.get_or_insert(self.signer);
-        if first != self.signer && state.level() >= PluginSettings::LEVEL {
-            let later = state
-                .facts_mut()
-                .later_signers
-                .entry(self.component)
-                .or_default();
+        if first != self.signer && keeps_later_ones {
+            let later = &mut plugin.later_signers;
             if !later.contains(&self.signer) {
                 later.push(self.signer);
             }
@@ -140,15 +143,6 @@ impl SignPlugin {
 // === impl State ===
 
 impl State {
-    /// Returns the publishers that signed a plugin, oldest first.
-    pub fn signers(&self, plugin: &PluginRecord) -> impl Iterator<Item = Signer> {
-        let later = self.facts().later_signers.get(&plugin.component);
-        plugin
-            .signer
-            .into_iter()
-            .chain(later.into_iter().flatten().copied())
-    }
-
     /// Refuses the id of a known task.
     pub(super) fn check_fresh(&self, task: TaskId) -> Result<(), Refusal> {
         match self.task(&task) {
@@ -200,14 +194,13 @@ impl State {
             // Keep the facts of a ready circuit: proofs were verified against them.
             if self.ready_circuit(&id).is_none() {
                 self.insert_circuit(CircuitRecord {
-                    id,
-                    plugin: component,
-                    params,
-                    task: None,
-                    registered_at: now,
                     state,
-                    measured: Measured::default(),
-                    tenant: owner.clone(),
+                    ..CircuitRecord::renewing(
+                        self.circuit(&id),
+                        (component, params),
+                        owner.clone(),
+                        now,
+                    )
                 });
             }
             id

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::Step;
 use crate::limits::RELEASE_MAX;
@@ -16,18 +16,23 @@ use crate::{
 };
 
 /// Records that the archive has no task of some circuits of retired plugins.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct ReleaseCircuits {
     /// The circuits, as [`State::release_candidates`] returned them before the archive was asked.
+    #[n(0)]
     pub circuits: Vec<ReleaseCandidate>,
 }
 
 /// A circuit of a retired plugin that had proofs, and has no task in the ledger.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct ReleaseCandidate {
     /// The circuit.
+    #[n(0)]
     pub circuit: CircuitId,
     /// Its count of proofs. If that has changed, the archive may have got a proof after it was asked.
+    #[n(1)]
     pub proofs: u32,
 }
 

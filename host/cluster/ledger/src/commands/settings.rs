@@ -1,6 +1,6 @@
 //! Changes an owner's settings of a plugin.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::Step;
 use super::tenants::check_actor;
@@ -14,21 +14,29 @@ use crate::{
 ///
 /// A tenant may put a component on standby before it uploads it, so that the upload moves no name.
 /// A tenant that pins a plugin which is shared with it moves the name to that plugin's owner.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct ConfigurePlugin {
     /// The plugin.
+    #[n(0)]
     pub component: Digest,
     /// The owner.
+    #[n(1)]
     pub tenant: TenantId,
     /// When the bare name means this version. Pinning it unpins the name's other version.
+    #[n(2)]
     pub naming: Option<Naming>,
     /// Whether a file chose `naming`. It counts only together with `naming`.
+    #[n(3)]
     pub declared: bool,
     /// Whether sharing withholds the component.
+    #[n(4)]
     pub use_only: Option<bool>,
     /// The caller to record in the audit log.
+    #[n(5)]
     pub actor: String,
     /// When the command was proposed.
+    #[n(6)]
     pub now: Millis,
 }
 
@@ -55,7 +63,8 @@ impl ConfigurePlugin {
         }
         let configured = state
             .facts()
-            .plugin_settings
+            .plugins
+            .settings
             .get(tenant)
             .into_iter()
             .flatten();

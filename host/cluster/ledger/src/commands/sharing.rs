@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::tenants::check_actor;
 use super::{Step, within};
@@ -17,30 +17,41 @@ use crate::{
 };
 
 /// Shares a tenant's plugin with other tenants.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct SharePlugin {
     /// The plugin.
+    #[n(0)]
     pub component: Digest,
     /// The tenant that shares it.
+    #[n(1)]
     pub tenant: TenantId,
     /// The tenants that may use it.
+    #[n(2)]
     pub visibility: Visibility,
     /// The caller to record in the audit log.
+    #[n(3)]
     pub actor: String,
     /// When the command was proposed.
+    #[n(4)]
     pub now: Millis,
 }
 
 /// Takes a plugin out of use.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct RetirePlugin {
     /// The plugin.
+    #[n(0)]
     pub component: Digest,
     /// When the command was proposed.
+    #[n(1)]
     pub now: Millis,
     /// The tenant that retires it, while others keep it. All tenants if absent.
+    #[n(2)]
     pub tenant: Option<TenantId>,
     /// The caller to record in the audit log.
+    #[n(3)]
     pub actor: String,
 }
 
@@ -163,10 +174,10 @@ impl State {
             let owner = names.get(&name).and_then(|versions| versions.get(&version));
             owner.is_some_and(|owner| owner != component)
         };
-        if self.facts().names.get(tenant).is_some_and(is_taken) {
+        if self.facts().plugins.names.get(tenant).is_some_and(is_taken) {
             return Err(Refusal::VersionTaken { name, version });
         }
-        if is_public && is_taken(&self.facts().public) {
+        if is_public && is_taken(&self.facts().plugins.public_names) {
             return Err(Refusal::PublicNameTaken { name, version });
         }
         Ok(())
@@ -211,10 +222,7 @@ impl State {
             };
             plugin.owners.remove(tenant);
             if plugin.owners.is_empty() {
-                self.facts_mut().plugins.remove(component);
-                self.facts_mut().anonymous.remove(component);
-                self.facts_mut().later_signers.remove(component);
-                self.facts_mut().readers.retired.remove(component);
+                self.facts_mut().plugins.records.remove(component);
                 let circuits: Vec<_> = self.circuits_of_plugin(component).collect();
                 for circuit in &circuits {
                     self.remove_circuit(circuit);
@@ -261,7 +269,8 @@ impl State {
         let facts = facts.ok_or(Refusal::PluginInspecting(*component))?;
         let versions = self
             .facts_mut()
-            .public
+            .plugins
+            .public_names
             .entry(facts.name.clone())
             .or_default();
         let owner = versions.entry(facts.version.clone()).or_insert(*component);
@@ -282,7 +291,7 @@ impl State {
         let Some(name) = plugin.facts.as_ref().map(|facts| facts.name.clone()) else {
             return;
         };
-        let public = &mut self.facts_mut().public;
+        let public = &mut self.facts_mut().plugins.public_names;
         if let Some(versions) = public.get_mut(&name) {
             versions.retain(|_, owner| owner != component);
             if versions.is_empty() {

@@ -1,56 +1,55 @@
 //! Tasks: submit, cancel, end, forget.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
+use super::Step;
 use super::charges::Charge;
-use super::{Command, Step};
+use crate::codec::is_default;
 use crate::limits::SPENT_KEY_KEPT_MS;
 use crate::task::new_task;
 use crate::{
-    AUDITED_LEVEL, CircuitId, CircuitRecord, CircuitState, Digest, Label, Millis, Outcome,
-    PendingUploads, Priority, Problem, Refusal, Reservation, State, TaskId, TaskKind, TaskPhase,
-    TaskRecord, TaskState, TenantId, WorkerId, codes,
+    CircuitId, CircuitRecord, CircuitState, Digest, Label, Millis, Outcome, PendingUploads,
+    Priority, Problem, Refusal, Reservation, State, TaskId, TaskKind, TaskPhase, TaskRecord,
+    TaskState, TenantId, WorkerId, codes,
 };
 
 /// Queues a proof. The sealed input is in the depot.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct SubmitTask {
     /// Fresh id.
+    #[n(0)]
     pub task: TaskId,
     /// The circuit; it may still be preparing.
+    #[n(1)]
     pub circuit: CircuitId,
     /// The sealed input.
+    #[n(2)]
     pub input: Digest,
     /// The task's priority.
+    #[n(3)]
     pub priority: Priority,
     /// Makes a repeated submission return the first submission's task.
+    #[n(4)]
     pub idempotency: Option<Idempotency>,
     /// When the command was proposed.
+    #[n(5)]
     pub now: Millis,
     /// The tenant that owns the task and is charged for it.
+    #[n(6)]
     pub tenant: TenantId,
     /// The time at which the task fails if it has not ended.
+    #[n(7)]
     pub deadline: Option<Millis>,
     /// The input's size in bytes.
+    #[n(8)]
     pub input_bytes: u64,
-}
-
-/// Queues a proof as [`SubmitTask`] does, with its submitter's labels.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SubmitLabelled {
-    /// The submission.
-    pub submit: SubmitTask,
-    /// The labels.
+    /// The submitter's labels.
+    #[cbor(n(9), skip_if = "is_default")]
     pub labels: Vec<Label>,
-}
-
-/// Queues a proof as [`SubmitLabelled`] does, and remembers which credential may erase it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SubmitAs {
-    /// The submission. It may have no labels.
-    pub labelled: SubmitLabelled,
-    /// The credential that made it.
-    pub submitter: Submitter,
+    /// The credential that may erase the task.
+    #[cbor(n(10), with = "minicbor::bytes")]
+    pub submitter: Option<Submitter>,
 }
 
 /// Half a keyed digest of a credential. A token's subject names a person, so it is not stored itself.
@@ -58,39 +57,51 @@ pub type Submitter = [u8; 16];
 
 /// An idempotency key, which prevents double submission. It is scoped to the submitter before it is
 /// hashed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct Idempotency {
     /// Digest of the key.
+    #[n(0)]
     pub key: Digest,
     /// Digest of the request: the same key with another request is refused.
+    #[n(1)]
     pub request: Digest,
 }
 
 /// Stops a task on its owner's behalf.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct CancelTask {
     /// The task to cancel.
+    #[n(0)]
     pub task: TaskId,
     /// When the command was proposed.
+    #[n(1)]
     pub now: Millis,
 }
 
 /// Drops finished tasks that are archived; at most `FORGET_MAX`. Each task's idempotency key is
 /// remembered for `SPENT_KEY_KEPT_MS` after the task ended.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct ForgetTasks {
     /// The tasks to drop. Unfinished tasks are skipped.
+    #[n(0)]
     pub tasks: Vec<TaskId>,
     /// When the command was proposed.
+    #[n(1)]
     pub now: Millis,
 }
 
 /// Keeps a worker free until a task fits it. Replaces any earlier reservation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct ReserveWorker {
     /// The queued task.
+    #[n(0)]
     pub task: TaskId,
     /// The worker.
+    #[n(1)]
     pub worker: WorkerId,
 }
 
@@ -110,6 +121,8 @@ impl SubmitTask {
             idempotency: self.idempotency,
             deadline: self.deadline,
             input_bytes: self.input_bytes,
+            labels: self.labels.clone(),
+            submitter: self.submitter,
             ..new_task(task, self.kind(), self.tenant.clone(), now)
         });
         state.update_evictable(&self.circuit, |evictable| evictable.used_at = now);
@@ -141,48 +154,6 @@ impl SubmitTask {
         }
         let first = state.task_of_key(&self.tenant, &self.idempotency?, self.now);
         Some(first.transpose()?.map(submitted))
-    }
-}
-
-// === impl SubmitLabelled ===
-
-impl SubmitLabelled {
-    pub(super) fn apply(&self, state: &mut State) -> Step {
-        let outcome = self.submit.apply(state)?;
-        if let Outcome::TaskSubmitted {
-            task,
-            created: true,
-        } = outcome
-            && !self.labels.is_empty()
-        {
-            state.insert_labels(task, &self.labels);
-        }
-        Ok(outcome)
-    }
-}
-
-// === impl SubmitAs ===
-
-impl SubmitAs {
-    /// Returns the command for a cluster of this level. A member of 0.2.0 knows no submitters.
-    pub fn at_level(self, level: u32) -> Command {
-        match (level >= AUDITED_LEVEL, self.labelled.labels.is_empty()) {
-            (true, _) => self.into(),
-            (false, false) => self.labelled.into(),
-            (false, true) => self.labelled.submit.into(),
-        }
-    }
-
-    pub(super) fn apply(&self, state: &mut State) -> Step {
-        let outcome = self.labelled.apply(state)?;
-        if let Outcome::TaskSubmitted {
-            task,
-            created: true,
-        } = outcome
-        {
-            state.facts_mut().submitters.insert(task, self.submitter);
-        }
-        Ok(outcome)
     }
 }
 
@@ -238,7 +209,7 @@ impl ReserveWorker {
         if task.phase() != TaskPhase::Queued {
             return Err(Refusal::NotWaiting(self.task));
         }
-        state.facts_mut().reservation = Some(Reservation {
+        state.facts_mut().schedule.reservation = Some(Reservation {
             task: self.task,
             worker: self.worker.clone(),
         });
@@ -308,10 +279,9 @@ impl State {
         idempotency: &Idempotency,
         now: Millis,
     ) -> Result<Option<TaskId>, Refusal> {
-        let known = self.facts().idempotency.get(&idempotency.key);
-        let first = match known.and_then(|task| self.task(task)) {
+        let first = match self.keyed_task(&idempotency.key) {
             Some(task) => Some((task.id, task.idempotency == Some(*idempotency))),
-            None => self.facts().spent.find(tenant, idempotency, now),
+            None => self.facts().tasks.spent_keys.find(tenant, idempotency, now),
         };
         match first {
             Some((task, true)) => Ok(Some(task)),
@@ -335,8 +305,6 @@ impl State {
             return;
         }
         self.count_end(id, &state);
-        self.facts_mut().needs.remove(id);
-        self.facts_mut().losses.remove(id);
         let charge = match state {
             TaskState::Done(_) => Charge::Capped,
             _ => Charge::DURATION,
@@ -356,6 +324,8 @@ impl State {
             }
             task.state = state;
             task.second = None;
+            task.needed_bytes = None;
+            task.losses = 0;
             task.finished_at = Some(now);
         });
         self.bill_end(id);

@@ -1,6 +1,6 @@
 //! Tenants and API keys. Each change is recorded as an administrative act.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::{Step, has_room, within};
 use crate::level::CHANGES_LEVEL;
@@ -15,39 +15,53 @@ use crate::{
 
 /// Creates or changes a tenant. Absent fields keep the value that they have when the command is
 /// applied, so concurrent changes do not undo each other. A new tenant gets the default values.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct PutTenant {
     /// The tenant.
+    #[n(0)]
     pub tenant: TenantId,
     /// The tenant's share of the cluster when several tenants have queued tasks: 1 to `WEIGHT_MAX`.
+    #[n(1)]
     pub weight: Option<u32>,
     /// The tenant's quotas.
+    #[n(2)]
     pub quotas: Option<Quotas>,
     /// Whether the tenant is suspended.
+    #[n(3)]
     pub suspended: Option<bool>,
     /// The caller to record in the audit log.
+    #[n(4)]
     pub actor: String,
     /// When the command was proposed.
+    #[n(5)]
     pub now: Millis,
 }
 
 /// Creates an API key. Only its creator knows the secret. At the limit, it replaces the key that ended first.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct CreateKey {
     /// The key. Its `created_at` is also the time of the proposal.
+    #[n(0)]
     pub key: KeyRecord,
     /// The caller to record in the audit log.
+    #[n(1)]
     pub actor: String,
 }
 
 /// Revokes an API key.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct RevokeKey {
     /// The key to revoke.
+    #[n(0)]
     pub key: KeyId,
     /// The caller to record in the audit log.
+    #[n(1)]
     pub actor: String,
     /// When the command was proposed.
+    #[n(2)]
     pub now: Millis,
 }
 
@@ -71,10 +85,10 @@ impl PutTenant {
         if suspended && *id == TenantId::default() {
             return Err(Refusal::DefaultTenant);
         }
-        let known = state.facts().tenants.get(id);
+        let known = state.facts().tenants.records.get(id);
         let created_at = known.map_or(self.now, |record| record.created_at);
         if known.is_none() {
-            let count = state.facts().tenants.len() as u64;
+            let count = state.facts().tenants.records.len() as u64;
             let advice =
                 "a tenant cannot be deleted, so use an existing one or start a second cluster";
             has_room("tenants", count, TENANTS_MAX, advice)?;
@@ -102,7 +116,7 @@ impl PutTenant {
             },
         };
         let facts = state.facts_mut();
-        facts.tenants.insert(id.clone(), record);
+        facts.tenants.records.insert(id.clone(), record);
         facts.audit_log.add(self.now, &self.actor, id.clone(), act);
         Ok(Outcome::TenantPut { created })
     }
@@ -143,9 +157,10 @@ impl CreateKey {
         has_room("API keys", count, KEYS_MAX, advice)?;
         let facts = state.facts_mut();
         facts
-            .keys
+            .tenants
+            .api_keys
             .retain(|id, known| kept(known) && Some(*id) != replaced);
-        facts.keys.insert(key.id, key.clone());
+        facts.tenants.api_keys.insert(key.id, key.clone());
         let act = AuditAction::KeyCreated {
             key: key.id,
             role: key.role,
@@ -165,7 +180,11 @@ impl RevokeKey {
         check_actor(&self.actor)?;
         let id = self.key;
         let facts = state.facts_mut();
-        let key = facts.keys.get_mut(&id).ok_or(Refusal::UnknownKey(id))?;
+        let key = facts
+            .tenants
+            .api_keys
+            .get_mut(&id)
+            .ok_or(Refusal::UnknownKey(id))?;
         if key.revoked_at.is_none() {
             key.revoked_at = Some(self.now);
             let (concerned, act) = (key.tenant.clone(), AuditAction::KeyRevoked { key: id });

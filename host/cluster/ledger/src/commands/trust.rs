@@ -3,7 +3,7 @@
 //!
 //! Quarantines are replicated, so they survive a restart and a change of the leader.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::Step;
 use super::tenants::check_actor;
@@ -11,13 +11,17 @@ use crate::limits::{DISTRUSTED_MAX, INVALID_PROOFS_MAX};
 use crate::{AuditAction, Millis, Outcome, Refusal, State, TenantId, TrustRecord, WorkerId};
 
 /// Lifts a worker's quarantine, and forgets its invalid proofs.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct TrustWorker {
     /// The worker.
+    #[n(0)]
     pub worker: WorkerId,
     /// The caller to record in the audit log.
+    #[n(1)]
     pub actor: String,
     /// When the command was proposed.
+    #[n(2)]
     pub now: Millis,
 }
 
@@ -35,7 +39,7 @@ impl TrustWorker {
             let audit_log = &mut state.facts_mut().audit_log;
             audit_log.add(self.now, &self.actor, TenantId::default(), act);
         }
-        state.facts_mut().distrust.remove(&self.worker);
+        state.facts_mut().processes.trust.remove(&self.worker);
         Ok(Outcome::WorkerTrusted)
     }
 }
@@ -58,7 +62,7 @@ impl State {
 
     /// Counts an invalid proof against a worker.
     pub(super) fn count_invalid(&mut self, worker: &WorkerId, now: Millis) {
-        let distrusted = &mut self.facts_mut().distrust;
+        let distrusted = &mut self.facts_mut().processes.trust;
         if distrusted.len() >= DISTRUSTED_MAX && !distrusted.contains_key(worker) {
             let least = distrusted
                 .iter()

@@ -1,6 +1,6 @@
 //! Verifying keys: publish, rotate, revoke.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::tenants::check_actor;
 use super::{Step, within};
@@ -19,28 +19,38 @@ const EARLY_REVOCATION_LEVEL: u32 = 14;
 
 /// Makes a ready circuit's key the current one under one of the tenant's names. This is how a key
 /// is rotated: earlier keys stay, and proofs under them still verify.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct PublishVerifyingKey {
     /// The name to publish the key under.
+    #[n(0)]
     pub name: String,
     /// The circuit.
+    #[n(1)]
     pub circuit: CircuitId,
     /// The tenant that owns the name. Each tenant has its own names.
+    #[n(2)]
     pub tenant: TenantId,
     /// When the command was proposed.
+    #[n(3)]
     pub now: Millis,
 }
 
 /// Revokes a verifying key, which invalidates the proofs under it. This cannot be undone.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct RevokeVerifyingKey {
     /// Identity of the key.
+    #[n(0)]
     pub key: Digest,
     /// The human-readable reason; at most `REASON_BYTES_MAX`.
+    #[n(1)]
     pub reason: String,
     /// The caller to record in the audit log.
+    #[n(2)]
     pub actor: String,
     /// When the command was proposed.
+    #[n(3)]
     pub now: Millis,
 }
 
@@ -77,7 +87,7 @@ impl PublishVerifyingKey {
             }
         }
         let version = newest.map_or(1, |newest| newest.version.saturating_add(1));
-        let entry = state.facts_mut().verifying_keys.entry(tenant, name);
+        let entry = state.facts_mut().verifying_keys.names.entry(tenant, name);
         entry.versions.push(VerifyingKeyVersion {
             version,
             circuit,
@@ -119,7 +129,7 @@ impl RevokeVerifyingKey {
             at: self.now,
         };
         let facts = state.facts_mut();
-        facts.revocations.insert(*key, revocation);
+        facts.verifying_keys.revocations.insert(*key, revocation);
         let act = AuditAction::VerifyingKeyRevoked { key: *key };
         facts.audit_log.add(self.now, &self.actor, concerned, act);
         // Lists show a revocation through its circuits.

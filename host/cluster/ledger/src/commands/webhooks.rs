@@ -1,72 +1,106 @@
 //! Webhooks: create and change them, queue events, record deliveries, repeat them.
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
+use super::tenants::check_actor;
 use super::{Step, within};
 use crate::limits::{
     PENDING_EVENTS_MAX, PENDING_EVENTS_OF_WEBHOOK_MAX, SECRET_OVERLAP_MS, WEBHOOK_SECRETS_MAX,
     WEBHOOK_URL_BYTES_MAX, WEBHOOKS_MAX, WEBHOOKS_OF_TENANT_MAX,
 };
 use crate::{
-    Delivery, DeliveryState, EventKind, Millis, Outcome, Refusal, Settlement, State, TaskId,
-    TaskKind, TaskRecord, TenantId, WebhookChange, WebhookId, WebhookRecord,
+    AuditAction, Delivery, DeliveryState, EventKind, Millis, Outcome, Refusal, Settlement, State,
+    TaskId, TaskKind, TaskRecord, TenantId, WebhookChange, WebhookId, WebhookRecord,
 };
 
 /// Creates a webhook, which reports the ends of a tenant's proving tasks.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct CreateWebhook {
-    /// The subscription; its count of missed events begins at 0.
+    /// The subscription; it begins without missed events and without a status.
+    #[n(0)]
     pub webhook: WebhookRecord,
+    /// The caller to record in the audit log. Below level 15 there is none, and no entry.
+    #[n(1)]
+    pub actor: Option<String>,
 }
 
 /// Deletes a subscription and its deliveries.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct DeleteWebhook {
     /// The subscription.
+    #[n(0)]
     pub webhook: WebhookId,
     /// The tenant that owns the subscription.
+    #[n(1)]
     pub tenant: TenantId,
+    /// When the command was proposed; 0 if it has no actor.
+    #[n(2)]
+    pub now: Millis,
+    /// The caller to record in the audit log. Below level 15 there is none, and no entry.
+    #[n(3)]
+    pub actor: Option<String>,
 }
 
 /// Changes a subscription.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct ChangeWebhook {
     /// The subscription.
+    #[n(0)]
     pub webhook: WebhookId,
     /// The tenant that owns the subscription.
+    #[n(1)]
     pub tenant: TenantId,
     /// The change to apply.
+    #[n(2)]
     pub change: WebhookChange,
     /// When the command was proposed.
+    #[n(3)]
     pub now: Millis,
+    /// The caller to record in the audit log. Below level 15 there is none, and no entry.
+    #[n(4)]
+    pub actor: Option<String>,
 }
 
 /// Ends a delivery. A delivery that is already settled stays unchanged: the receiver has the event,
 /// or another leader gave up on it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct SettleDelivery {
     /// The subscription.
+    #[n(0)]
     pub webhook: WebhookId,
     /// The task that the event is about.
+    #[n(1)]
     pub task: TaskId,
     /// How the delivery ended.
+    #[n(2)]
     pub settlement: Settlement,
     /// Attempts that this leader made.
+    #[n(3)]
     pub attempts: u32,
     /// When the command was proposed.
+    #[n(4)]
     pub now: Millis,
 }
 
 /// Queues an event again. The ledger must still have either the delivery or its task.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub struct ReplayDelivery {
     /// The subscription.
+    #[n(0)]
     pub webhook: WebhookId,
     /// The tenant that owns the subscription.
+    #[n(1)]
     pub tenant: TenantId,
     /// The task that the event is about.
+    #[n(2)]
     pub task: TaskId,
     /// When the command was proposed.
+    #[n(3)]
     pub now: Millis,
 }
 
@@ -74,6 +108,7 @@ pub struct ReplayDelivery {
 
 impl CreateWebhook {
     pub(super) fn apply(&self, state: &mut State) -> Step {
+        self.actor.as_deref().map_or(Ok(()), check_actor)?;
         let record = &self.webhook;
         if let Some(known) = state.webhook(&record.id) {
             let same = known.tenant == record.tenant
@@ -95,8 +130,16 @@ impl CreateWebhook {
         }
         state.insert_webhook(WebhookRecord {
             missed: 0,
+            status: None,
             ..record.clone()
         });
+        let action = AuditAction::WebhookCreated { webhook: record.id };
+        state.record(
+            self.actor.as_deref(),
+            &record.tenant,
+            action,
+            record.created_at,
+        );
         Ok(Outcome::WebhookCreated)
     }
 }
@@ -105,8 +148,12 @@ impl CreateWebhook {
 
 impl DeleteWebhook {
     pub(super) fn apply(&self, state: &mut State) -> Step {
-        state.check_webhook(&self.webhook, &self.tenant)?;
-        state.remove_webhook(&self.webhook);
+        self.actor.as_deref().map_or(Ok(()), check_actor)?;
+        let webhook = self.webhook;
+        state.check_webhook(&webhook, &self.tenant)?;
+        state.remove_webhook(&webhook);
+        let action = AuditAction::WebhookDeleted { webhook };
+        state.record(self.actor.as_deref(), &self.tenant, action, self.now);
         Ok(Outcome::WebhookDeleted)
     }
 }
@@ -115,10 +162,11 @@ impl DeleteWebhook {
 
 impl ChangeWebhook {
     pub(super) fn apply(&self, state: &mut State) -> Step {
-        let now = self.now;
-        state.check_webhook(&self.webhook, &self.tenant)?;
-        let mut status = state.webhook_status(&self.webhook);
-        match self.change {
+        self.actor.as_deref().map_or(Ok(()), check_actor)?;
+        let (webhook, change, now) = (self.webhook, self.change, self.now);
+        state.check_webhook(&webhook, &self.tenant)?;
+        let mut status = state.webhook_status(&webhook);
+        match change {
             WebhookChange::Disable => {
                 status.disabled_at.get_or_insert(now);
             }
@@ -131,8 +179,11 @@ impl ChangeWebhook {
                 status.previous_until = now.saturating_add(SECRET_OVERLAP_MS);
             }
         }
-        let known = &mut state.facts_mut().webhook_status;
-        known.insert(self.webhook, status);
+        if let Some(record) = state.facts_mut().webhooks.records.get_mut(&webhook) {
+            record.status = Some(status);
+        }
+        let action = AuditAction::WebhookChanged { webhook, change };
+        state.record(self.actor.as_deref(), &self.tenant, action, now);
         Ok(Outcome::WebhookChanged)
     }
 }

@@ -27,10 +27,10 @@ pub(super) struct Catalogue {
 impl Catalogue {
     pub(super) fn of(facts: &Facts) -> Self {
         let mut catalogue = Self::default();
-        for plugin in facts.plugins.values() {
+        for plugin in facts.plugins.records.values() {
             catalogue.add_plugin(plugin);
         }
-        for circuit in facts.circuits.values() {
+        for circuit in facts.circuits.records.values() {
             catalogue.add_circuit(circuit);
         }
         catalogue
@@ -42,10 +42,10 @@ impl Catalogue {
         if previous == Some(component) {
             return;
         }
-        if let Some(previous) = previous.and_then(|previous| facts.plugins.get(&previous)) {
+        if let Some(previous) = previous.and_then(|previous| facts.plugins.records.get(&previous)) {
             self.add_plugin(previous);
         }
-        if let Some(plugin) = facts.plugins.get(&component) {
+        if let Some(plugin) = facts.plugins.records.get(&component) {
             self.remove_plugin(plugin);
         }
     }
@@ -56,10 +56,11 @@ impl Catalogue {
         if previous == Some(id) {
             return;
         }
-        if let Some(previous) = previous.and_then(|previous| facts.circuits.get(&previous)) {
+        if let Some(previous) = previous.and_then(|previous| facts.circuits.records.get(&previous))
+        {
             self.add_circuit(previous);
         }
-        if let Some(key) = facts.circuits.get(&id).and_then(key_of) {
+        if let Some(key) = facts.circuits.records.get(&id).and_then(key_of) {
             remove(&mut self.circuits_of_keys, &key, &id);
         }
     }

@@ -7,9 +7,9 @@
 use std::ops::Deref;
 use std::sync::Arc;
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use minicbor::{Decode, Decoder, Encode, Encoder, decode, encode};
 
-/// A copy-on-write record. It is serialized and compared like the record itself.
+/// A copy-on-write record. It is encoded and compared like the record itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct CopyOnWrite<T>(Arc<T>);
 
@@ -36,14 +36,18 @@ impl<T> Deref for CopyOnWrite<T> {
     }
 }
 
-impl<T: Serialize> Serialize for CopyOnWrite<T> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.0.as_ref().serialize(serializer)
+impl<C, T: Encode<C>> Encode<C> for CopyOnWrite<T> {
+    fn encode<W: encode::Write>(
+        &self,
+        encoder: &mut Encoder<W>,
+        context: &mut C,
+    ) -> Result<(), encode::Error<W::Error>> {
+        T::encode(self, encoder, context)
     }
 }
 
-impl<'de, T: Deserialize<'de>> Deserialize<'de> for CopyOnWrite<T> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        T::deserialize(deserializer).map(Self::from)
+impl<'b, C, T: Decode<'b, C>> Decode<'b, C> for CopyOnWrite<T> {
+    fn decode(decoder: &mut Decoder<'b>, context: &mut C) -> Result<Self, decode::Error> {
+        T::decode(decoder, context).map(Self::from)
     }
 }

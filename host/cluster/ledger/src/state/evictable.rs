@@ -3,29 +3,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::{Facts, State};
 use crate::{CircuitId, Millis, TenantId};
 
-/// The replicated part.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct EvictableFacts {
-    circuits: BTreeMap<CircuitId, Evictable>,
-    /// When each tenant has paid off the bytes of its forgotten circuits, at `FORGET_BYTES_PER_SECOND`.
-    pub(crate) paid_at: BTreeMap<TenantId, Millis>,
-}
-
 /// An evictable circuit. The order of the first two fields is the order in which circuits are forgotten.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[cbor(map)]
 pub(crate) struct Evictable {
     /// False if the circuit was rejected.
+    #[n(0)]
     pub(crate) is_usable: bool,
     /// When it was last registered or used.
+    #[n(1)]
     pub(crate) used_at: Millis,
     /// The size of its parameters; 0 if unknown.
+    #[n(2)]
     pub(crate) params_bytes: u64,
     /// The size of the blobs that its preparation stored; 0 if unknown.
+    #[n(3)]
     pub(crate) prepared_bytes: u64,
 }
 
@@ -55,9 +52,9 @@ impl Evictable {
 impl EvictableIndex {
     pub(super) fn of(facts: &Facts) -> Self {
         let mut index = Self::default();
-        for (id, evictable) in &facts.evictables.circuits {
-            if let Some(record) = facts.circuits.get(id) {
-                index.replace(&record.tenant, *id, None, Some(*evictable));
+        for record in facts.circuits.records.values() {
+            if record.evictable.is_some() {
+                index.replace(&record.tenant, record.id, None, record.evictable);
             }
         }
         index
@@ -88,7 +85,7 @@ impl EvictableIndex {
 
 impl State {
     pub(crate) fn evictable(&self, id: &CircuitId) -> Option<Evictable> {
-        self.facts.evictables.circuits.get(id).copied()
+        self.circuit(id)?.evictable
     }
 
     pub(crate) fn evictables_of(&self, tenant: &TenantId) -> Option<&TenantEvictables> {
@@ -103,14 +100,10 @@ impl State {
 
     /// Makes a known circuit evictable. With `None`, the circuit is kept for good.
     pub(crate) fn set_evictable(&mut self, id: &CircuitId, new: Option<Evictable>) {
-        let Some(record) = self.facts.circuits.get(id) else {
+        let Some(record) = self.facts.circuits.records.get_mut(id) else {
             return;
         };
-        let circuits = &mut self.facts.evictables.circuits;
-        let old = match new {
-            Some(new) => circuits.insert(*id, new),
-            None => circuits.remove(id),
-        };
+        let old = std::mem::replace(&mut record.evictable, new);
         if old != new {
             self.evictables.replace(&record.tenant, *id, old, new);
         }
@@ -127,9 +120,8 @@ impl State {
     /// Drops a circuit that has no unfinished tasks.
     pub(crate) fn remove_circuit(&mut self, id: &CircuitId) {
         self.set_evictable(id, None);
-        self.facts.readers.with_proofs.remove(id);
         self.catalogue.begin_circuit_change(&self.facts, *id);
-        if let Some(record) = self.facts.circuits.remove(id) {
+        if let Some(record) = self.facts.circuits.records.remove(id) {
             self.index.discount_circuit(&record);
         }
     }

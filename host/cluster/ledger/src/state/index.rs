@@ -56,6 +56,10 @@ pub(super) struct Index {
     finished: BTreeSet<(Millis, TaskId)>,
     /// The task of each accepted proof, by the proof's digest, while the task is in the ledger.
     proofs: BTreeMap<Digest, TaskId>,
+    /// The task of each idempotency key, while the task is in the ledger.
+    keys: BTreeMap<Digest, TaskId>,
+    /// The circuits that have an unconfirmed key.
+    offered: BTreeSet<CircuitId>,
     /// The number of circuits of each tenant.
     circuits: BTreeMap<TenantId, u64>,
     /// The circuits of each plugin. Empty sets are removed.
@@ -271,8 +275,36 @@ impl Index {
         self.lonely.iter().copied()
     }
 
+    /// Adds a new task's idempotency key. The key never changes, so [`Self::insert`] does not spend time on it.
+    pub(super) fn add_key(&mut self, task: &TaskRecord) {
+        if let Some(idempotency) = &task.idempotency {
+            let earlier = self.keys.insert(idempotency.key, task.id);
+            debug_assert_eq!(earlier, None, "a key belongs to one task");
+        }
+    }
+
+    pub(super) fn remove_key(&mut self, key: &Digest) {
+        self.keys.remove(key);
+    }
+
+    pub(super) fn task_of_key(&self, key: &Digest) -> Option<TaskId> {
+        self.keys.get(key).copied()
+    }
+
+    pub(super) fn offered(&self) -> impl Iterator<Item = &CircuitId> {
+        self.offered.iter()
+    }
+
+    pub(super) fn set_offered(&mut self, circuit: CircuitId, has_offer: bool) {
+        match has_offer {
+            true => self.offered.insert(circuit),
+            false => self.offered.remove(&circuit),
+        };
+    }
+
     /// Counts a circuit that is new.
     pub(super) fn count_circuit(&mut self, circuit: &CircuitRecord) {
+        self.set_offered(circuit.id, circuit.offer.is_some());
         *self.circuits.entry(circuit.tenant.clone()).or_default() += 1;
         let of_plugin = self.of_plugins.entry(circuit.plugin).or_default();
         of_plugin.insert(circuit.id);
@@ -280,6 +312,7 @@ impl Index {
 
     /// Stops counting a circuit that was forgotten.
     pub(super) fn discount_circuit(&mut self, circuit: &CircuitRecord) {
+        self.offered.remove(&circuit.id);
         count_down(&mut self.circuits, &circuit.tenant);
         if let Some(of_plugin) = self.of_plugins.get_mut(&circuit.plugin) {
             of_plugin.remove(&circuit.id);

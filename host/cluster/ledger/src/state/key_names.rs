@@ -2,15 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize, Serializer};
+use minicbor::{Decode, Encode};
 
 use super::State;
 use crate::{TenantId, VerifyingKeyName};
 
-/// Each tenant's key names. They are serialized as one list of names and records, and each record
-/// names its owner.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(from = "Vec<(String, VerifyingKeyName)>")]
+/// Each tenant's key names.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(transparent)]
 pub(crate) struct KeyNames(BTreeMap<TenantId, BTreeMap<String, VerifyingKeyName>>);
 
 // === impl KeyNames ===
@@ -27,27 +26,8 @@ impl KeyNames {
         names.entry(name.to_owned()).or_insert_with(made)
     }
 
-    fn all(&self) -> impl Iterator<Item = &VerifyingKeyName> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &VerifyingKeyName> {
         self.0.values().flat_map(BTreeMap::values)
-    }
-}
-
-impl From<Vec<(String, VerifyingKeyName)>> for KeyNames {
-    fn from(list: Vec<(String, VerifyingKeyName)>) -> Self {
-        let mut names = Self::default();
-        for (name, record) in list {
-            let of_owner = names.0.entry(record.owner.clone()).or_default();
-            of_owner.insert(name, record);
-        }
-        names
-    }
-}
-
-impl Serialize for KeyNames {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let list: Vec<(&str, &VerifyingKeyName)> =
-            self.all().map(|record| (&*record.name, record)).collect();
-        list.serialize(serializer)
     }
 }
 
@@ -56,23 +36,23 @@ impl Serialize for KeyNames {
 impl State {
     /// Returns the keys under a tenant's name.
     pub fn verifying_key_named(&self, tenant: &TenantId, name: &str) -> Option<&VerifyingKeyName> {
-        self.facts().verifying_keys.0.get(tenant)?.get(name)
+        self.facts().verifying_keys.names.0.get(tenant)?.get(name)
     }
 
     /// Returns every name of keys, by tenant and name.
     pub fn verifying_keys(&self) -> impl Iterator<Item = &VerifyingKeyName> {
-        self.facts().verifying_keys.all()
+        self.facts().verifying_keys.names.all()
     }
 
     /// Returns a tenant's names of keys, in their order.
     pub fn verifying_keys_of(&self, tenant: &TenantId) -> impl Iterator<Item = &VerifyingKeyName> {
-        let names = self.facts().verifying_keys.0.get(tenant);
+        let names = self.facts().verifying_keys.names.0.get(tenant);
         names.into_iter().flat_map(BTreeMap::values)
     }
 
     /// Returns how many names a tenant publishes keys under.
     pub(crate) fn verifying_key_names_of(&self, tenant: &TenantId) -> u64 {
-        let names = self.facts().verifying_keys.0.get(tenant);
+        let names = self.facts().verifying_keys.names.0.get(tenant);
         names.map_or(0, |names| names.len() as u64)
     }
 }

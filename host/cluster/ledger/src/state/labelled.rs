@@ -1,10 +1,10 @@
-//! The labels of tasks, and an index of them, so that a page of a list reads only its own tasks.
+//! An index of the labels of tasks, so that a page of a list reads only its own tasks.
 
 use std::collections::BTreeSet;
 
 use super::listed::{MergedTasks, Submitted};
 use super::{Facts, State};
-use crate::{Digest, Label, Millis, Submitter, TaskId, TaskPhase, TaskRecord, TenantId};
+use crate::{Digest, Label, Millis, TaskId, TaskPhase, TaskRecord, TenantId};
 
 /// Half a digest of a label and of the tenant whose list it is. Every entry has this size, however
 /// long its label is.
@@ -22,19 +22,13 @@ const PHASES: [TaskPhase; 5] = [
     TaskPhase::Cancelled,
 ];
 
-/// A task's record with what the ledger keeps beside it, all read at one moment.
+/// A task's record and its erasure, both read at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TaskEntry {
     /// The record. That of an erased task still names its proof, which must not be shown.
     pub record: TaskRecord,
-    /// Its labels.
-    pub labels: Vec<Label>,
-    /// The credential that made it, unless it is erased or from before level 15.
-    pub submitter: Option<Submitter>,
     /// When it was erased.
     pub erased_at: Option<Millis>,
-    /// Its billed processor time.
-    pub processor_ms: Option<u64>,
 }
 
 // === impl LabelIndex ===
@@ -42,33 +36,31 @@ pub struct TaskEntry {
 impl LabelIndex {
     pub(super) fn of(facts: &Facts) -> Self {
         let mut index = Self::default();
-        for (id, labels) in &facts.labels {
-            if let Some(task) = facts.tasks.get(id) {
-                index.insert(task, labels);
-            }
+        for task in facts.tasks.records.values() {
+            index.insert(task);
         }
         index
     }
 
-    pub(super) fn insert(&mut self, task: &TaskRecord, labels: &[Label]) {
+    pub(super) fn insert(&mut self, task: &TaskRecord) {
         let submitted = (task.submitted_at, task.id);
-        for key in keys_of(task, labels) {
+        for key in keys_of(task) {
             self.0.insert((key, task.phase(), submitted));
         }
     }
 
     /// Removes a task that was inserted in this phase.
-    pub(super) fn remove(&mut self, task: &TaskRecord, phase: TaskPhase, labels: &[Label]) {
+    pub(super) fn remove(&mut self, task: &TaskRecord, phase: TaskPhase) {
         let submitted = (task.submitted_at, task.id);
-        for key in keys_of(task, labels) {
+        for key in keys_of(task) {
             self.0.remove(&(key, phase, submitted));
         }
     }
 }
 
-fn keys_of(task: &TaskRecord, labels: &[Label]) -> impl Iterator<Item = ListKey> {
+fn keys_of(task: &TaskRecord) -> impl Iterator<Item = ListKey> {
     let of_label = |label| [list_key(Some(&task.tenant), label), list_key(None, label)];
-    labels.iter().flat_map(of_label)
+    task.labels.iter().flat_map(of_label)
 }
 
 fn list_key(tenant: Option<&TenantId>, label: &Label) -> ListKey {
@@ -81,20 +73,11 @@ fn list_key(tenant: Option<&TenantId>, label: &Label) -> ListKey {
 // === impl State ===
 
 impl State {
-    /// Returns a task's labels.
-    pub fn labels(&self, task: &TaskId) -> &[Label] {
-        let labels = self.facts.labels.get(task);
-        labels.map_or(&[], |labels| labels.as_slice())
-    }
-
-    /// Copies one of this state's tasks, with all that belongs to it.
+    /// Copies one of this state's tasks, with its erasure.
     pub fn entry_of(&self, record: &TaskRecord) -> TaskEntry {
         TaskEntry {
             record: record.clone(),
-            labels: self.labels(&record.id).to_vec(),
-            submitter: self.facts.submitters.get(&record.id).copied(),
             erased_at: self.erasures().get(&record.id).copied(),
-            processor_ms: self.processor_ms(&record.id),
         }
     }
 
@@ -124,20 +107,13 @@ impl State {
         merged.filter_map(|id| self.task(&id))
     }
 
-    /// Gives a new task its labels.
-    pub(crate) fn insert_labels(&mut self, id: TaskId, labels: &[Label]) {
-        if let Some(task) = self.facts.tasks.get(&id) {
-            self.labelled.insert(task, labels);
-            self.facts.labels.insert(id, labels.to_vec().into());
-        }
-    }
-
-    /// Drops a task's labels, if it has any.
-    pub(crate) fn remove_labels(&mut self, id: &TaskId) {
-        if let Some(labels) = self.facts.labels.remove(id)
-            && let Some(task) = self.facts.tasks.get(id)
-        {
-            self.labelled.remove(task, task.phase(), &labels);
+    /// Drops a task's labels and its submitter, which may both lead to a person.
+    pub(crate) fn remove_personal_data(&mut self, id: &TaskId) {
+        if let Some(task) = self.facts.tasks.records.get_mut(id) {
+            self.labelled.remove(task, task.phase());
+            let task = task.to_mut();
+            task.labels = Vec::new();
+            task.submitter = None;
         }
     }
 }

@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use super::State;
 use crate::limits::{DORMANT_NAMES_MAX, DORMANT_NAMES_STEP, PUBLISHED_NAMES_MAX};
@@ -23,12 +23,15 @@ pub const NAME_OWNERS_LEVEL: u32 = 13;
 type Owners = BTreeSet<TenantId>;
 
 /// An entry is removed only at a limit.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
 pub(crate) struct NameOwners {
     /// The owner that last made a plugin of each name public.
-    published: BTreeMap<String, TenantId>,
+    #[n(0)]
+    pub(crate) published: BTreeMap<String, TenantId>,
     /// By the tenant that uses them: the names that were shared with it.
-    shared: BTreeMap<TenantId, BTreeMap<String, Owners>>,
+    #[n(1)]
+    pub(crate) shared: BTreeMap<TenantId, BTreeMap<String, Owners>>,
 }
 
 impl NameOwners {
@@ -41,7 +44,7 @@ impl NameOwners {
 impl State {
     /// Returns the owners that a shared name stands for.
     pub(crate) fn name_owners(&self, tenant: &TenantId, name: &str) -> Option<&Owners> {
-        self.facts.name_owners.shared.get(tenant)?.get(name)
+        self.facts.plugins.name_owners.shared.get(tenant)?.get(name)
     }
 
     /// Says whether a plugin is shared with a tenant by the owners that its name stands for.
@@ -57,7 +60,7 @@ impl State {
         if self.level() < NAME_OWNERS_LEVEL {
             return;
         }
-        let before = self.facts.name_owners.count();
+        let before = self.facts.plugins.name_owners.count();
         let mut shared = shared.clone();
         if self.level() >= AUDITED_LEVEL
             && *owner != TenantId::default()
@@ -75,7 +78,7 @@ impl State {
 
     /// Forgets dormant names now and then, if there are too many. `before` is the count before the last change.
     fn limit_names(&mut self, before: usize) {
-        let count = self.facts.name_owners.count();
+        let count = self.facts.plugins.name_owners.count();
         if count > DORMANT_NAMES_MAX && count / DORMANT_NAMES_STEP > before / DORMANT_NAMES_STEP {
             self.forget_dormant_names();
         }
@@ -93,7 +96,7 @@ impl State {
         }
         let mut counts = BTreeMap::<&Owners, usize>::new();
         let mut dormant = Vec::new();
-        for (tenant, names) in &self.facts.name_owners.shared {
+        for (tenant, names) in &self.facts.plugins.name_owners.shared {
             for (name, owners) in names {
                 if in_use.contains(&(tenant, name)) {
                     continue;
@@ -116,7 +119,7 @@ impl State {
             .map(|(_, tenant, name)| (tenant.clone(), name.clone()))
             .collect();
         for (tenant, name) in surplus {
-            if let Some(names) = self.facts.name_owners.shared.get_mut(&tenant) {
+            if let Some(names) = self.facts.plugins.name_owners.shared.get_mut(&tenant) {
                 names.remove(&name);
             }
         }
@@ -124,10 +127,10 @@ impl State {
 
     /// Forgets the publishers of names that are no longer public, as far as the limit needs that.
     fn forget_publishers(&mut self) {
-        let published = &mut self.facts.name_owners.published;
+        let published = &mut self.facts.plugins.name_owners.published;
         let surplus = published.len().saturating_sub(PUBLISHED_NAMES_MAX);
         let names = published.keys();
-        let former = names.filter(|name| !self.facts.public.contains_key(*name));
+        let former = names.filter(|name| !self.facts.plugins.public_names.contains_key(*name));
         for name in Vec::from_iter(former.take(surplus).cloned()) {
             published.remove(&name);
         }
@@ -136,9 +139,9 @@ impl State {
     /// Returns the owner of a name that is not new to a tenant: the tenant itself if it has used the name for
     /// its own plugins, or else the name's last publisher.
     fn earlier_owner<'a>(&'a self, tenant: &'a TenantId, name: &str) -> Option<&'a TenantId> {
-        let own = self.facts.names.get(tenant);
+        let own = self.facts.plugins.names.get(tenant);
         let own = own.filter(|own| own.contains_key(name)).map(|_| tenant);
-        own.or_else(|| self.facts.name_owners.published.get(name))
+        own.or_else(|| self.facts.plugins.name_owners.published.get(name))
     }
 
     /// Binds the names of the shares that exist, or ended by a retirement, when the cluster reaches
@@ -146,9 +149,11 @@ impl State {
     pub(crate) fn find_name_owners(&mut self) {
         let mut shares = Vec::new();
         // The retired ones first, so that a current publisher replaces a former one.
-        for (component, owners) in &self.facts.readers.retired {
-            let kept = owners.iter();
-            shares.extend(kept.map(|(owner, (_, it))| (*component, owner.clone(), it.clone())));
+        for plugin in self.plugins() {
+            let kept = plugin.retirements.iter();
+            shares.extend(
+                kept.map(|(owner, (_, shared))| (plugin.component, owner.clone(), shared.clone())),
+            );
         }
         for plugin in self.plugins() {
             let owners = plugin.owners.iter();
@@ -167,7 +172,11 @@ impl State {
             match shared {
                 Visibility::Private => {}
                 Visibility::Public => {
-                    self.facts.name_owners.published.insert(name, owner.clone());
+                    self.facts
+                        .plugins
+                        .name_owners
+                        .published
+                        .insert(name, owner.clone());
                 }
                 Visibility::Shared(tenants) => {
                     for tenant in tenants {
@@ -180,7 +189,7 @@ impl State {
         for ((tenant, name), sharers) in offers {
             let earlier = self.earlier_owner(tenant, &name);
             let owners = earlier.map_or(sharers, |owner| Owners::from([owner.clone()]));
-            let shared = &mut self.facts.name_owners.shared;
+            let shared = &mut self.facts.plugins.name_owners.shared;
             let names = shared.entry(tenant.clone()).or_default();
             names.entry(name).or_insert(owners);
         }
@@ -212,9 +221,9 @@ impl State {
         };
         let (owners, before) = (
             self.offerers(tenant, component),
-            self.facts.name_owners.count(),
+            self.facts.plugins.name_owners.count(),
         );
-        let names = self.facts.name_owners.shared.entry(tenant.clone());
+        let names = self.facts.plugins.name_owners.shared.entry(tenant.clone());
         names.or_default().insert(name, owners);
         if self.level() >= AUDITED_LEVEL {
             self.limit_names(before);

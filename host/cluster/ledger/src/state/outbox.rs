@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
+use minicbor::{Decode, Encode};
 
 use crate::limits::DELIVERIES_KEPT;
 use crate::{
@@ -13,11 +13,14 @@ use crate::{
 };
 
 /// The replicated webhooks and deliveries.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct OutboxFacts {
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(map)]
+pub(crate) struct Webhooks {
     /// Subscriptions by id.
-    pub(crate) webhooks: BTreeMap<WebhookId, WebhookRecord>,
+    #[n(0)]
+    pub(crate) records: BTreeMap<WebhookId, WebhookRecord>,
     /// Deliveries by subscription and task. Only the newest settled deliveries are kept.
+    #[n(1)]
     pub(crate) deliveries: BTreeMap<WebhookId, BTreeMap<TaskId, Delivery>>,
 }
 
@@ -43,9 +46,9 @@ pub(super) struct OutboxIndex {
 // === impl OutboxIndex ===
 
 impl OutboxIndex {
-    pub(super) fn of(facts: &OutboxFacts) -> Self {
+    pub(super) fn of(facts: &Webhooks) -> Self {
         let mut index = Self::default();
-        for record in facts.webhooks.values() {
+        for record in facts.records.values() {
             index.subscribe(record);
         }
         for (webhook, deliveries) in &facts.deliveries {
@@ -107,21 +110,18 @@ impl OutboxIndex {
 impl State {
     /// Returns a subscription.
     pub fn webhook(&self, id: &WebhookId) -> Option<&WebhookRecord> {
-        self.facts.outbox.webhooks.get(id)
+        self.facts.webhooks.records.get(id)
     }
 
     /// Returns a subscription's status: whether it is disabled, and which secrets sign.
     pub fn webhook_status(&self, id: &WebhookId) -> WebhookStatus {
-        self.facts
-            .webhook_status
-            .get(id)
-            .copied()
-            .unwrap_or_default()
+        let status = self.webhook(id).and_then(|record| record.status);
+        status.unwrap_or_default()
     }
 
     /// Returns all subscriptions, in the order of their ids.
     pub fn webhooks(&self) -> impl Iterator<Item = &WebhookRecord> {
-        self.facts.outbox.webhooks.values()
+        self.facts.webhooks.records.values()
     }
 
     /// Returns a tenant's subscriptions, in the order of their ids.
@@ -132,12 +132,12 @@ impl State {
 
     /// Returns how many subscriptions there are.
     pub fn webhook_count(&self) -> u64 {
-        self.facts.outbox.webhooks.len() as u64
+        self.facts.webhooks.records.len() as u64
     }
 
     /// Returns a delivery.
     pub fn delivery(&self, webhook: &WebhookId, task: &TaskId) -> Option<&Delivery> {
-        self.facts.outbox.deliveries.get(webhook)?.get(task)
+        self.facts.webhooks.deliveries.get(webhook)?.get(task)
     }
 
     /// Returns a subscription's deliveries: the pending ones, oldest first, then the settled ones,
@@ -189,13 +189,12 @@ impl State {
 
     pub(crate) fn insert_webhook(&mut self, record: WebhookRecord) {
         self.outbox.subscribe(&record);
-        self.facts.outbox.webhooks.insert(record.id, record);
+        self.facts.webhooks.records.insert(record.id, record);
     }
 
     pub(crate) fn remove_webhook(&mut self, id: &WebhookId) {
-        self.facts.outbox.deliveries.remove(id);
-        self.facts.webhook_status.remove(id);
-        if let Some(record) = self.facts.outbox.webhooks.remove(id) {
+        self.facts.webhooks.deliveries.remove(id);
+        if let Some(record) = self.facts.webhooks.records.remove(id) {
             self.outbox.unsubscribe(&record);
         }
     }
@@ -204,7 +203,7 @@ impl State {
     pub(crate) fn remove_deliveries(&mut self, tenant: &TenantId, task: TaskId) {
         let webhooks = Vec::from_iter(self.webhooks_of(tenant).map(|webhook| webhook.id));
         for webhook in webhooks {
-            let deliveries = self.facts.outbox.deliveries.get_mut(&webhook);
+            let deliveries = self.facts.webhooks.deliveries.get_mut(&webhook);
             if let Some(delivery) = deliveries.and_then(|deliveries| deliveries.remove(&task)) {
                 self.outbox.remove(webhook, task, &delivery);
             }
@@ -213,14 +212,14 @@ impl State {
 
     /// Notes that an event of a subscription could not be queued.
     pub(crate) fn miss_event(&mut self, webhook: &WebhookId) {
-        if let Some(record) = self.facts.outbox.webhooks.get_mut(webhook) {
+        if let Some(record) = self.facts.webhooks.records.get_mut(webhook) {
             record.missed = record.missed.saturating_add(1);
         }
     }
 
     /// Stores a delivery, replacing an earlier one. Only the newest settled deliveries are kept.
     pub(crate) fn put_delivery(&mut self, webhook: WebhookId, task: TaskId, delivery: Delivery) {
-        let deliveries = self.facts.outbox.deliveries.entry(webhook).or_default();
+        let deliveries = self.facts.webhooks.deliveries.entry(webhook).or_default();
         if let Some(earlier) = deliveries.get(&task) {
             self.outbox.remove(webhook, task, earlier);
         }

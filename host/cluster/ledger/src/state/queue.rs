@@ -19,7 +19,7 @@ pub(crate) struct QueueKey {
 }
 
 /// A group of tasks with the same requirements: if one does not fit on a worker, none does. Tasks
-/// with a higher reported need (`Facts::needs`) are skipped one by one.
+/// with a higher reported need (`TaskRecord::needed_bytes`) are skipped one by one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Lane {
     Inspection,

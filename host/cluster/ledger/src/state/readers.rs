@@ -1,55 +1,38 @@
 //! The tenants that may still read a circuit and verify its proofs after they have lost its plugin.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 use super::State;
 use crate::{CircuitId, CircuitRecord, Digest, Millis, TaskKind, TaskPhase, TenantId, Visibility};
 
-/// An entry goes when its circuit or its plugin is forgotten.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Readers {
-    /// The tenants that have a stored proof of each circuit, or that owned it at a second retirement.
-    pub(crate) with_proofs: BTreeMap<CircuitId, BTreeSet<TenantId>>,
-    /// By plugin and owner: when the owner last retired it, and how it was shared until then.
-    pub(crate) retired: BTreeMap<Digest, BTreeMap<TenantId, (Millis, Visibility)>>,
-}
+/// The level that introduced readers.
+const READERS_LEVEL: u32 = 11;
 
-impl Readers {
-    /// The level that introduced these records.
-    const LEVEL: u32 = 11;
-
-    /// The level from which a second retirement keeps the share that the first has kept.
-    const KEEPS_SHARE_LEVEL: u32 = 12;
-}
+/// The level from which a second retirement keeps the share that the first has kept.
+const KEEPS_SHARE_LEVEL: u32 = 12;
 
 impl State {
     /// Says whether a tenant may read a circuit and verify its proofs. New work needs more: a visible plugin.
     pub fn may_read(&self, tenant: &TenantId, circuit: &CircuitRecord) -> bool {
-        let Readers {
-            with_proofs,
-            retired,
-        } = &self.facts.readers;
         let plugin = self.plugin(&circuit.plugin);
-        let with_proofs = with_proofs.get(&circuit.id);
-        let mut retired = retired.get(&circuit.plugin).into_iter().flatten();
+        let mut retirements = plugin.into_iter().flat_map(|plugin| &plugin.retirements);
         plugin.is_some_and(|plugin| plugin.is_visible_to(tenant))
-            || with_proofs.is_some_and(|tenants| tenants.contains(tenant))
-            || retired.any(|(owner, (at, shared))| {
+            || circuit.readers.contains(tenant)
+            || retirements.any(|(owner, (at, shared))| {
                 circuit.registered_at <= *at && (owner == tenant || shared.includes(tenant))
             })
     }
 
     pub(crate) const fn has_readers(&self) -> bool {
-        self.level() >= Readers::LEVEL
+        self.level() >= READERS_LEVEL
     }
 
     /// Lets a tenant read the circuit of its proof for good.
     pub(crate) fn add_reader(&mut self, circuit: CircuitId, tenant: &TenantId) {
-        if self.has_readers() && self.circuit(&circuit).is_some() {
-            let tenants = self.facts.readers.with_proofs.entry(circuit);
-            tenants.or_default().insert(tenant.clone());
+        if self.has_readers()
+            && let Some(record) = self.facts.circuits.records.get_mut(&circuit)
+        {
+            record.readers.insert(tenant.clone());
         }
     }
 
@@ -75,10 +58,11 @@ impl State {
         shared: &Visibility,
         now: Millis,
     ) {
-        let kept = self.facts.readers.retired.get(&plugin);
-        let kept = kept.and_then(|owners| owners.get(owner));
+        let kept = self
+            .plugin(&plugin)
+            .and_then(|record| record.retirements.get(owner));
         // A restored plugin is private although its owner unshared nothing.
-        if self.level() >= Readers::KEEPS_SHARE_LEVEL
+        if self.level() >= KEEPS_SHARE_LEVEL
             && *shared == Visibility::Private
             && kept.is_some_and(|(_, shared)| *shared != Visibility::Private)
         {
@@ -89,15 +73,19 @@ impl State {
         } else if self.has_readers() {
             // A circuit may have been registered under a leader whose clock was ahead.
             let at = now.max(self.time());
-            let owners = self.facts.readers.retired.entry(plugin).or_default();
-            owners.insert(owner.clone(), (at, shared.clone()));
+            if let Some(record) = self.plugin_mut(&plugin) {
+                record
+                    .retirements
+                    .insert(owner.clone(), (at, shared.clone()));
+            }
         }
     }
 
     /// Ends the share that an owner's retirement has kept. Returns whether there was one.
     pub(crate) fn drop_readers(&mut self, plugin: &Digest, owner: &TenantId) -> bool {
-        let owners = self.facts.readers.retired.get_mut(plugin);
-        let kept = owners.and_then(|owners| owners.get_mut(owner));
+        let kept = self
+            .plugin_mut(plugin)
+            .and_then(|record| record.retirements.get_mut(owner));
         kept.is_some_and(|(_, shared)| std::mem::take(shared) != Visibility::Private)
     }
 }

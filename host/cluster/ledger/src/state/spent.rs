@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize, Serializer};
+use minicbor::{Decode, Decoder, Encode, Encoder, decode, encode};
 
 use super::copy_on_write::CopyOnWrite;
 use crate::limits::{SPENT_KEYS_MAX, SPENT_KEYS_OF_TENANT_MAX};
@@ -13,28 +13,52 @@ use crate::{Digest, Idempotency, Millis, TaskId, TenantId};
 
 /// The first half of a digest. These digests are made with a secret, so an attacker cannot search
 /// for two with equal halves.
-type TruncatedDigest = [u8; 16];
+pub(crate) type TruncatedDigest = [u8; 16];
 
 /// Keys by tenant. Only tenants with keys have an entry.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SpentKeys(BTreeMap<TenantId, CopyOnWrite<TenantKeys>>);
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(transparent)]
+pub(crate) struct SpentKeys(pub(crate) BTreeMap<TenantId, CopyOnWrite<TenantKeys>>);
 
-/// The keys of one tenant. `order` is not serialized.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(from = "BTreeMap<TruncatedDigest, SpentKey>")]
-struct TenantKeys {
-    keys: BTreeMap<TruncatedDigest, SpentKey>,
+/// The keys of one tenant.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct TenantKeys {
+    pub(crate) keys: BTreeMap<TruncatedDigest, SpentKey>,
     /// The same keys, by the time at which they expire.
     order: BTreeSet<(Millis, TruncatedDigest)>,
 }
 
 /// The submission that used a key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct SpentKey {
-    request: TruncatedDigest,
-    task: TaskId,
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct SpentKey {
+    pub(crate) request: TruncatedDigest,
+    pub(crate) task: TaskId,
     /// When the key expires and may be used again.
-    until: Millis,
+    pub(crate) until: Millis,
+}
+
+/// A tenant's keys in a snapshot. There may be a million, so their times count from the first, in half the bytes.
+#[derive(Encode, Decode)]
+#[cbor(map)]
+struct EncodedKeys {
+    #[n(0)]
+    first_until: Millis,
+    #[n(1)]
+    keys: Vec<EncodedKey>,
+}
+
+/// An array, which saves the bytes of the numbers. It can gain a field like any other record.
+#[derive(Encode, Decode)]
+#[cbor(array)]
+struct EncodedKey {
+    #[cbor(n(0), with = "minicbor::bytes")]
+    key: TruncatedDigest,
+    #[cbor(n(1), with = "minicbor::bytes")]
+    request: TruncatedDigest,
+    #[n(2)]
+    task: TaskId,
+    #[n(3)]
+    after_first_ms: Millis,
 }
 
 /// The limits on the number of keys.
@@ -139,9 +163,36 @@ impl From<BTreeMap<TruncatedDigest, SpentKey>> for TenantKeys {
     }
 }
 
-impl Serialize for TenantKeys {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.keys.serialize(serializer)
+impl<C> Encode<C> for TenantKeys {
+    fn encode<W: encode::Write>(
+        &self,
+        encoder: &mut Encoder<W>,
+        _: &mut C,
+    ) -> Result<(), encode::Error<W::Error>> {
+        let first_until = self.oldest().unwrap_or_default();
+        let keys = self.keys.iter().map(|(key, spent)| EncodedKey {
+            key: *key,
+            request: spent.request,
+            task: spent.task,
+            after_first_ms: spent.until - first_until,
+        });
+        let keys = keys.collect();
+        encoder.encode(EncodedKeys { first_until, keys })?.ok()
+    }
+}
+
+impl<C> Decode<'_, C> for TenantKeys {
+    fn decode(decoder: &mut Decoder<'_>, _: &mut C) -> Result<Self, decode::Error> {
+        let EncodedKeys { first_until, keys } = decoder.decode()?;
+        let keys = keys.into_iter().map(|encoded| {
+            let spent = SpentKey {
+                request: encoded.request,
+                task: encoded.task,
+                until: first_until.saturating_add(encoded.after_first_ms),
+            };
+            (encoded.key, spent)
+        });
+        Ok(BTreeMap::from_iter(keys).into())
     }
 }
 

@@ -17,22 +17,27 @@ pub(crate) type Names = BTreeMap<String, BTreeMap<String, Digest>>;
 impl State {
     /// Returns a tenant. A tenant without a record has the default weight and no quotas.
     pub fn tenant(&self, id: &TenantId) -> TenantRecord {
-        self.facts().tenants.get(id).copied().unwrap_or_default()
+        self.facts()
+            .tenants
+            .records
+            .get(id)
+            .copied()
+            .unwrap_or_default()
     }
 
     /// Says whether a tenant exists: it was created, or is the default tenant.
     pub fn has_tenant(&self, id: &TenantId) -> bool {
-        *id == TenantId::default() || self.facts().tenants.contains_key(id)
+        *id == TenantId::default() || self.facts().tenants.records.contains_key(id)
     }
 
     /// Returns every tenant that has a record, by name.
     pub fn tenants(&self) -> impl Iterator<Item = (&TenantId, &TenantRecord)> {
-        self.facts().tenants.iter()
+        self.facts().tenants.records.iter()
     }
 
     /// Returns how many tenants exist, the default tenant included.
     pub fn tenant_count(&self) -> u64 {
-        let tenants = &self.facts().tenants;
+        let tenants = &self.facts().tenants.records;
         tenants.len() as u64 + u64::from(!tenants.contains_key(&TenantId::default()))
     }
 
@@ -43,12 +48,12 @@ impl State {
 
     /// Returns a key.
     pub fn key(&self, id: &KeyId) -> Option<&KeyRecord> {
-        self.facts().keys.get(id)
+        self.facts().tenants.api_keys.get(id)
     }
 
     /// Returns every key, in the order of their public parts.
     pub fn keys(&self) -> impl Iterator<Item = &KeyRecord> {
-        self.facts().keys.values()
+        self.facts().tenants.api_keys.values()
     }
 
     /// Returns the newest administrative acts, newest first.
@@ -68,7 +73,12 @@ impl State {
 
     /// Returns what a tenant has used so far.
     pub fn usage(&self, tenant: &TenantId) -> Usage {
-        self.facts().usage.get(tenant).copied().unwrap_or_default()
+        self.facts()
+            .tenants
+            .usage
+            .get(tenant)
+            .copied()
+            .unwrap_or_default()
     }
 
     /// Returns the final usage of every existing tenant. It leaves out the charges of running
@@ -84,7 +94,7 @@ impl State {
             }
         }
         let default = TenantId::default();
-        let made = self.facts().tenants.keys().cloned();
+        let made = self.facts().tenants.records.keys().cloned();
         std::iter::once(default)
             .chain(made)
             .map(|id| {
@@ -101,14 +111,26 @@ impl State {
         if !self.has_tenant(tenant) {
             return None;
         }
-        Some(self.facts_mut().usage.entry(tenant.clone()).or_default())
+        Some(
+            self.facts_mut()
+                .tenants
+                .usage
+                .entry(tenant.clone())
+                .or_default(),
+        )
     }
 
     /// Returns a tenant's share of the cluster.
     pub fn share(&self, tenant: &TenantId) -> FairShare {
         FairShare {
             weight: self.tenant(tenant).weight,
-            finish: self.facts().shares.get(tenant).copied().unwrap_or(0),
+            finish: self
+                .facts()
+                .schedule
+                .shares
+                .get(tenant)
+                .copied()
+                .unwrap_or(0),
         }
     }
 
@@ -143,11 +165,13 @@ impl State {
             let plugin = self.plugin(names.get(name)?.get(version)?)?;
             plugin.is_visible_to(tenant).then_some(plugin)
         };
-        let named = facts.names.get(tenant).and_then(of);
-        named.or_else(|| of(&facts.public)).or_else(|| {
-            let offered = self.offered(tenant, name, Some(version));
-            offered.into_iter().next()
-        })
+        let named = facts.plugins.names.get(tenant).and_then(of);
+        named
+            .or_else(|| of(&facts.plugins.public_names))
+            .or_else(|| {
+                let offered = self.offered(tenant, name, Some(version));
+                offered.into_iter().next()
+            })
     }
 
     /// Returns every version under a name, newest first by semantic version: the tenant's own
@@ -201,7 +225,12 @@ impl State {
                 .filter(|plugin| plugin.is_visible_to(tenant))
                 .collect()
         };
-        let named = facts.names.get(tenant).into_iter().chain([&facts.public]);
+        let named = facts
+            .plugins
+            .names
+            .get(tenant)
+            .into_iter()
+            .chain([&facts.plugins.public_names]);
         let offered = std::iter::once_with(move || self.offered(tenant, name, None));
         named.map(of).chain(offered).filter(|it| !it.is_empty())
     }

@@ -44,6 +44,8 @@ fn queued_tasks_count_by_tenant_and_priority_with_the_oldest() {
         tenant: TenantId::default(),
         deadline: None,
         input_bytes: 0,
+        labels: Vec::new(),
+        submitter: None,
     });
     let _ = ledger.apply(&urgent);
     let expected = [

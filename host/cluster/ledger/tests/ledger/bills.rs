@@ -1,6 +1,6 @@
 //! Bills: each task counts once, on the day that it ends, with the attempt that ended it.
 
-use aureole_ledger::commands::{CompleteMeasured, FailMeasured, ForgetTasks, RaiseLevel};
+use aureole_ledger::commands::{CompleteTask, FailAttempt, ForgetTasks, RaiseLevel};
 use aureole_ledger::{
     BILL_LEVEL, BillTotals, Command, DAY_MS, Expiry, Outcome, State, TenantId, codes,
 };
@@ -15,12 +15,18 @@ fn counting() -> Ledger {
 }
 
 fn measured(command: Command, processor_ms: u64) -> Command {
+    let processor_ms = Some(processor_ms);
     match command {
-        Command::CompleteTask(complete) => Command::from(CompleteMeasured {
-            complete,
+        Command::CompleteTask(complete) => CompleteTask {
             processor_ms,
-        }),
-        Command::FailAttempt(fail) => FailMeasured { fail, processor_ms }.into(),
+            ..complete
+        }
+        .into(),
+        Command::FailAttempt(fail) => FailAttempt {
+            processor_ms,
+            ..fail
+        }
+        .into(),
         other => panic!("{other:?} ends no attempt"),
     }
 }
@@ -41,10 +47,10 @@ fn a_result_that_is_sent_twice_is_billed_once_and_outlives_its_task_and_a_snapsh
     for _ in 0..2 {
         assert!(matches!(ledger.apply(&complete), Outcome::Completed { .. }));
     }
-    assert_eq!(ledger.state.processor_ms(&task_id(1)), Some(70));
+    assert_eq!(ledger.task(task_id(1)).processor_ms, Some(70));
     let (tasks, now) = (vec![task_id(1)], ledger.now);
     let _ = ledger.apply(&ForgetTasks { tasks, now }.into());
-    assert_eq!(ledger.state.processor_ms(&task_id(1)), None);
+    assert_eq!(ledger.state.task(&task_id(1)), None);
     ledger.state = State::decode(&ledger.state.encode().unwrap()).unwrap();
     let row = row(&ledger, 0);
     assert_eq!((row.proofs, row.measured, row.processor_ms), (1, 1, 70));

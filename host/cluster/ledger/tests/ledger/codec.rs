@@ -1,99 +1,243 @@
-//! Commands and states as bytes: exact, bounded, versioned, checked.
+//! Commands as bytes: exact, bounded, versioned, checked.
 
 use std::any::type_name;
 
 use aureole_ledger::commands::{
-    CancelTask, ChangeWebhook, CompleteTask, FailAttempt, RaiseLevel, RecordAction, RenewLeases,
-    SharedService,
+    CancelTask, ChangeWebhook, CompleteTask, DeleteWebhook, EraseTask, FailAttempt, RaiseLevel,
+    RecordAction, RenewLeases, SharedService, SubmitTask,
 };
 use aureole_ledger::limits::{COMMAND_BYTES_MAX, RENEWALS_MAX};
 use aureole_ledger::{
-    Acceptance, AttemptRef, AuditAction, CircuitState, Command, CommandError, Completion,
-    DeliveryState, EventKind, Expiry, Failure, LEVEL, Outcome, PluginState, Priority, Problem,
-    Role, Settlement, Stage, State, StateError, TaskKind, TaskState, TenantId, Visibility,
-    WebhookChange, WebhookId, WorkerId,
+    Acceptance, AttemptRef, AuditAction, CertificateOrigin, CircuitId, CircuitState, Command,
+    CommandError, Completion, DeliveryState, Digest, EventKind, Expiry, Failure, Idempotency,
+    LEVEL, Label, Naming, PluginState, Priority, Problem, Revoked, Role, SERVING_LEVEL, Settlement,
+    Stage, TaskKind, TaskState, TenantId, Visibility, WebhookChange, WebhookId, WorkerId,
 };
-use serde::de::DeserializeOwned;
 
-use crate::kit::{Ledger, digest, facts, task_id, worker};
+use crate::kit::{Ledger, digest, facts, proved, task_id, worker};
 
 fn longest_worker() -> WorkerId {
     worker(&"w".repeat(64))
 }
 
-#[test]
-fn a_command_decodes_to_itself() {
-    let command = Ledger::new().circuit_command("component", "params", 1);
-    let bytes = command.encode().unwrap();
+/// The last level of the positional encoding, and the first of the numbered one.
+const POSITIONAL: u32 = 17;
+const NUMBERED: u32 = 18;
+
+/// A submission that uses every field.
+fn full_submission() -> SubmitTask {
+    SubmitTask {
+        task: task_id(0xaa),
+        circuit: CircuitId::from_bytes([0xbb; 16]),
+        input: Digest::from_bytes([0xcc; 32]),
+        priority: Priority::HIGHEST,
+        idempotency: Some(Idempotency {
+            key: Digest::from_bytes([0xdd; 32]),
+            request: Digest::from_bytes([0xee; 32]),
+        }),
+        now: 300,
+        tenant: TenantId::new("t").unwrap(),
+        deadline: Some(301),
+        input_bytes: 7,
+        labels: vec![Label::new("a", "b")],
+        submitter: Some([0xff; 16]),
+    }
+}
+
+#[track_caller]
+fn has_bytes(command: impl Into<Command>, level: u32, parts: &[&[u8]]) {
+    let (command, bytes) = (command.into(), parts.concat());
+    assert_eq!(command.encode(level).unwrap(), bytes);
     assert_eq!(Command::decode(&bytes), Ok(command));
 }
 
 #[test]
-fn the_format_of_commands_does_not_change() {
-    let command = Command::from(CancelTask {
-        task: task_id(0xaa),
-        now: 300,
-    });
-    let expected = [&[4, 8][..], &[0xaa; 16], &[0xac, 0x02]].concat();
-    assert_eq!(command.encode().unwrap(), expected);
+fn the_numbered_format_of_commands_does_not_change() {
+    let submit: [&[u8]; _] = [
+        &[5, 0x82, 2, 0xab],
+        &[0, 0x50],
+        &[0xaa; 16],
+        &[1, 0x50],
+        &[0xbb; 16],
+        &[2, 0x58, 32],
+        &[0xcc; 32],
+        &[3, 9],
+        &[4, 0xa2, 0, 0x58, 32],
+        &[0xdd; 32],
+        &[1, 0x58, 32],
+        &[0xee; 32],
+        &[5, 0x19, 1, 44],
+        &[6, 0x61, b't'],
+        &[7, 0x19, 1, 45],
+        &[8, 7],
+        &[9, 0x81, 0x63],
+        b"a=b",
+        &[10, 0x50],
+        &[0xff; 16],
+    ];
+    has_bytes(full_submission(), NUMBERED, &submit);
 }
 
 #[test]
-fn the_format_of_acts_does_not_change() {
-    let command = Command::from(RecordAction {
+fn the_positional_format_of_commands_does_not_change() {
+    let cancel = CancelTask {
+        task: task_id(0xaa),
+        now: 300,
+    };
+    has_bytes(cancel, POSITIONAL, &[&[4, 8], &[0xaa; 16], &[0xac, 0x02]]);
+    let record = RecordAction {
         act: AuditAction::MemberAdded {
             member: 4,
             address: "d:1".to_owned(),
         },
         actor: "op".to_owned(),
         at: 300,
+    };
+    has_bytes(
+        record,
+        POSITIONAL,
+        &[&[4, 33, 7, 4, 3], b"d:1", &[2], b"op", &[0xac, 0x02]],
+    );
+    let submit: [&[u8]; _] = [
+        &[4, 57],
+        &[0xaa; 16],
+        &[0xbb; 16],
+        &[0xcc; 32],
+        &[9, 1],
+        &[0xdd; 32],
+        &[0xee; 32],
+        &[0xac, 0x02, 1, b't', 1, 0xad, 0x02, 7, 1, 3],
+        b"a=b",
+        &[0xff; 16],
+    ];
+    has_bytes(full_submission(), POSITIONAL, &submit);
+}
+
+#[test]
+fn a_field_with_its_default_takes_no_bytes_so_that_a_build_without_the_field_writes_the_same() {
+    let plain = SubmitTask {
+        labels: Vec::new(),
+        submitter: None,
+        ..full_submission()
+    };
+    let plain = Command::from(plain).encode(NUMBERED).unwrap();
+    let mut full = Command::from(full_submission()).encode(NUMBERED).unwrap();
+    // The map has two entries fewer, and ends before them.
+    full[3] -= 2;
+    assert_eq!(plain, full[..full.len() - 6 - 18]);
+}
+
+#[test]
+fn a_command_with_an_unknown_field_is_refused_and_not_applied_without_it() {
+    let mut bytes = Command::from(full_submission()).encode(NUMBERED).unwrap();
+    bytes[3] += 1;
+    bytes.extend([23, 1]);
+    let error = Command::decode(&bytes).unwrap_err().to_string();
+    assert!(error.contains("this build does not know"), "{error}");
+}
+
+#[test]
+fn beside_a_member_of_the_last_release_a_command_loses_only_what_no_caller_asked_for() {
+    let (webhook, tenant) = (WebhookId::from_bytes([1; 16]), TenantId::default());
+    let (actor, now) = (Some("operator".to_owned()), 300);
+    let (task, change) = (task_id(1), WebhookChange::Disable);
+    let attempt = AttemptRef { task, attempt: 1 };
+    let Command::CompleteTask(mut on_gpu) =
+        Ledger::new().complete_command(attempt, "w", proved("proof"))
+    else {
+        unreachable!()
+    };
+    on_gpu.timings.insert(Stage::Gpu, 1);
+    let commands: [Command; _] = [
+        full_submission().into(),
+        on_gpu.into(),
+        EraseTask {
+            task,
+            tenant: tenant.clone(),
+            now,
+            actor: actor.clone(),
+        }
+        .into(),
+        ChangeWebhook {
+            webhook,
+            tenant: tenant.clone(),
+            change,
+            now,
+            actor: actor.clone(),
+        }
+        .into(),
+        DeleteWebhook {
+            webhook,
+            tenant,
+            now,
+            actor,
+        }
+        .into(),
+    ];
+    for command in commands {
+        assert!(command.level() > SERVING_LEVEL, "{command:?}");
+        assert_eq!(command.clone().for_level(command.level()), command);
+        for level in SERVING_LEVEL..=LEVEL {
+            let sent = command.clone().for_level(level);
+            assert!(sent.level() <= level, "{sent:?}");
+            assert_eq!(Command::decode(&sent.encode(level).unwrap()), Ok(sent));
+        }
+    }
+    let labelled = SubmitTask {
+        submitter: None,
+        ..full_submission()
+    };
+    assert_eq!(
+        Command::from(full_submission()).for_level(SERVING_LEVEL),
+        labelled.into()
+    );
+}
+
+#[test]
+fn a_field_that_the_positional_encoding_lacks_is_refused_and_not_dropped() {
+    let delete = Command::from(DeleteWebhook {
+        webhook: WebhookId::from_bytes([1; 16]),
+        tenant: TenantId::default(),
+        now: 300,
+        actor: None,
     });
-    let expected = [&[4, 33, 7, 4, 3][..], b"d:1", &[2], b"op", &[0xac, 0x02]].concat();
-    assert_eq!(command.encode().unwrap(), expected);
+    let error = delete.encode(POSITIONAL).unwrap_err().to_string();
+    assert!(error.contains("level cannot store"), "{error}");
 }
 
 #[test]
 fn foreign_and_damaged_commands_are_refused() {
-    let bytes = Ledger::new()
-        .circuit_command("component", "params", 1)
-        .encode()
-        .unwrap();
-    let mut newer = bytes.clone();
-    newer[0] = 9;
-    assert_eq!(
-        Command::decode(&newer),
-        Err(CommandError::Version { found: 9, known: 4 })
-    );
-    let mut older = bytes.clone();
-    older[0] = 3;
-    assert_eq!(
-        Command::decode(&older),
-        Err(CommandError::Version { found: 3, known: 4 }),
-        "the fields of version 3 are others: it must never be read as this one"
-    );
-    older[0] = 3;
-    assert!(matches!(
-        Command::decode(&older),
-        Err(CommandError::Version { found: 3, .. })
-    ));
-    let mut longer = bytes.clone();
-    longer.push(0);
-    for bad in [&[][..], &bytes[..bytes.len() - 1], &longer, &[4, 99]] {
-        let error = Command::decode(bad).unwrap_err();
-        assert!(matches!(error, CommandError::Malformed { .. }), "{error}");
+    for level in [POSITIONAL, NUMBERED] {
+        let bytes = Command::from(full_submission()).encode(level).unwrap();
+        // Version 3 had other fields, and must never be read as a later one.
+        for found in [3, 9] {
+            let foreign = [&[found], &bytes[1..]].concat();
+            assert_eq!(
+                Command::decode(&foreign),
+                Err(CommandError::Version { found, known: 5 })
+            );
+        }
+        let longer = [&bytes[..], &[0]].concat();
+        for bad in [&[][..], &bytes[..bytes.len() - 1], &longer, &[bytes[0], 99]] {
+            let error = Command::decode(bad).unwrap_err();
+            assert!(matches!(error, CommandError::Malformed { .. }), "{error}");
+        }
     }
 }
 
 #[test]
 fn a_priority_above_the_highest_is_no_command() {
-    let (ledger, circuit) = Ledger::with_circuit();
-    let mut bytes = ledger.submit_command(circuit, 1).encode().unwrap();
-    // Behind the version, the command's number, and the ids of the task, the circuit and the input.
-    let priority = &mut bytes[2 + 16 + 16 + 32];
-    assert_eq!(*priority, Priority::DEFAULT.level());
-    *priority = Priority::HIGHEST.level() + 1;
-    let error = Command::decode(&bytes).unwrap_err();
-    assert!(matches!(error, CommandError::Malformed { .. }), "{error}");
+    // It follows the ids of the task, the circuit and the input.
+    for (level, place) in [
+        (POSITIONAL, 2 + 16 + 16 + 32),
+        (NUMBERED, 4 + 18 + 18 + 35 + 1),
+    ] {
+        let mut bytes = Command::from(full_submission()).encode(level).unwrap();
+        assert_eq!(bytes[place], Priority::HIGHEST.level());
+        bytes[place] += 1;
+        let error = Command::decode(&bytes).unwrap_err();
+        assert!(matches!(error, CommandError::Malformed { .. }), "{error}");
+    }
 }
 
 #[test]
@@ -114,6 +258,7 @@ fn the_largest_real_commands_fit() {
         problem,
         retryable: true,
         now: u64::MAX,
+        processor_ms: Some(u64::MAX),
     });
     let complete = Command::from(CompleteTask {
         task: task_id(1),
@@ -130,6 +275,7 @@ fn the_largest_real_commands_fit() {
         now: u64::MAX,
         peak_memory_bytes: Some(u64::MAX),
         acceptance: Acceptance::none(),
+        processor_ms: Some(u64::MAX),
     });
     let leases = vec![
         AttemptRef {
@@ -145,7 +291,7 @@ fn the_largest_real_commands_fit() {
         now: u64::MAX,
     });
     for command in [fail, complete, renew] {
-        let bytes = command.encode().unwrap();
+        let bytes = command.encode(LEVEL).unwrap();
         assert!(
             bytes.len() <= 2048,
             "{}: {} bytes",
@@ -169,136 +315,52 @@ fn a_command_over_four_kib_is_refused() {
         attempt: 1,
     };
     let command = Ledger::new().complete_command(attempt, "w", completion);
-    let error = command.encode().unwrap_err();
+    let error = command.encode(LEVEL).unwrap_err();
     assert!(
         matches!(error, CommandError::TooLarge { max: 4096, .. }),
         "{error}"
     );
 }
 
-#[test]
-fn a_state_decodes_to_itself_and_plans_alike() {
-    let mut ledger = Ledger::with_proof();
-    let before = State::decode(&ledger.state.encode().unwrap()).unwrap();
-    assert_eq!(before, ledger.state);
-    assert_eq!(before.digest(), ledger.state.digest());
-    let copy = Ledger {
-        state: before,
-        now: ledger.now,
-    };
-    assert_eq!(copy.plan(&[("w", 1)]), ledger.plan(&[("w", 1)]));
-    ledger.lease(1, "w");
-    assert_ne!(copy.state.digest(), ledger.state.digest());
-}
-
-/// Release 646502ce wrote both files: the commands of a node's log, each behind its length in two bytes, and the
-/// node's snapshot after them.
-#[test]
-fn the_log_of_a_release_still_gives_its_snapshot() {
-    let mut log = &include_bytes!("../golden/646502ce/log.bin")[..];
-    let snapshot = &include_bytes!("../golden/646502ce/snapshot.bin")[..];
-    let mut state = State::new();
-    while let Some((length, rest)) = log.split_first_chunk::<2>() {
-        let (bytes, rest) = rest.split_at(u16::from_be_bytes(*length).into());
-        let command = Command::decode(bytes).unwrap();
-        assert_eq!(command.encode().unwrap(), bytes);
-        let _ = state.apply(&command);
-        log = rest;
-    }
-    assert_eq!(State::decode(snapshot).unwrap(), state);
-    assert!(
-        state.encode().unwrap() == snapshot,
-        "it is written as it was"
-    );
-}
-
-#[test]
-fn the_state_is_encoded_in_the_format_of_the_clusters_level() {
-    let mut ledger = Ledger::with_proof();
-    for (level, version) in (0..=LEVEL).zip([
-        6_u16, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24,
-    ]) {
-        let _ = ledger.apply(&RaiseLevel { level }.into());
-        let bytes = ledger.state.encode().unwrap();
-        assert_eq!(bytes[8..10], version.to_be_bytes());
-        let named = aureole_ledger::Digest::of(&bytes[42..]);
-        assert_eq!(ledger.state.digest().unwrap(), named);
-        assert_eq!(State::decode(&bytes).unwrap(), ledger.state);
-    }
-}
-
-#[test]
-fn a_state_with_facts_above_its_level_is_not_written() {
-    let mut state = State::new();
-    let _ = state.apply(&RaiseLevel { level: 13 }.into());
-    let erase = aureole_ledger::commands::EraseTask {
-        task: task_id(1),
-        tenant: TenantId::default(),
-        now: 300,
-    };
-    let _ = state.apply(&erase.into());
-    let error = state.encode().unwrap_err();
-    assert!(error.to_string().contains("level 13 cannot"), "{error}");
-}
-
-const LEVELS: usize = LEVEL as usize + 1;
-
-/// Checks how many variants an enum has, told for each level from 0 on. The number of one that is there is
-/// a value or one that is cut short; another number is refused.
-fn has_variants<T: DeserializeOwned>(by_level: [usize; LEVELS]) {
+/// Checks how many variants an enum has. A known number gives a value, or one that is cut short.
+#[track_caller]
+fn has_variants<T: for<'b> minicbor::Decode<'b, ()>>(count: u8) {
     let is_known = |number: &u8| {
-        let read = postcard::from_bytes::<T>(&[*number]);
-        !matches!(read, Err(postcard::DeserializerError::Custom(_)))
+        // An enum without data is only its number, and the others are an array that begins with it.
+        let forms = [&[0x18, *number][..], &[0x82, 0x18, *number]];
+        !forms
+            .into_iter()
+            .any(|form| minicbor::decode::<T>(form).is_err_and(|error| error.is_unknown_variant()))
     };
-    let found = (0..127).take_while(is_known).count();
-    let name = type_name::<T>();
-    assert_eq!(
-        Some(&found),
-        by_level.last(),
-        "{name}: see the new one's level"
-    );
+    let found = (0..u8::MAX).take_while(is_known).count();
+    assert_eq!(found, usize::from(count), "{}", type_name::<T>());
 }
 
-/// When you add a variant, increase the last number, or raise `LEVEL` if that level is already
-/// released. A command whose meaning depends on a variant inside it has that variant's level: see
-/// `Command::level`.
+/// A member of an earlier build stops at a new variant. So raise `LEVEL` for one if that level is released, and name the
+/// level in `Command::level` or in the `apply` that makes the variant.
 #[test]
-fn the_number_of_enum_variants_is_pinned_for_each_level() {
-    has_variants::<Command>([
-        34, 36, 36, 37, 38, 40, 41, 43, 44, 46, 49, 49, 50, 53, 57, 61, 61, 61,
-    ]);
-    has_variants::<AuditAction>([
-        12, 13, 13, 13, 13, 13, 13, 13, 13, 13, 14, 14, 15, 17, 17, 21, 21, 22,
-    ]);
-    has_variants::<Completion>([3; LEVELS]);
-    has_variants::<Expiry>([3; LEVELS]);
-    has_variants::<Failure>([9; LEVELS]);
-    has_variants::<Role>([4; LEVELS]);
-    has_variants::<Settlement>([2; LEVELS]);
-    has_variants::<Stage>(std::array::from_fn(|level| if level < 16 { 8 } else { 9 }));
-    has_variants::<Visibility>([3; LEVELS]);
-    has_variants::<WebhookChange>([0, 0, 0, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3]);
-    has_variants::<SharedService>([0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2]);
-    has_variants::<aureole_ledger::Naming>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3, 3, 3, 3, 3, 3]);
-    has_variants::<aureole_ledger::Revoked>([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 2, 2, 2]);
-    has_variants::<aureole_ledger::CertificateOrigin>([
-        0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 3, 3, 3, 3, 3,
-    ]);
-    has_variants::<aureole_ledger::commands::AuditedChange>([
-        0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 4, 4, 4,
-    ]);
-    // Bits of a webhook's set.
-    has_variants::<EventKind>([3; LEVELS]);
-}
-
-/// Members of an earlier build make none of a new one, and their facts would be others.
-#[test]
-fn each_level_has_its_facts() {
-    has_variants::<CircuitState>([3; LEVELS]);
-    has_variants::<DeliveryState>([2; LEVELS]);
-    has_variants::<PluginState>([4; LEVELS]);
-    has_variants::<TaskKind>([3; LEVELS]);
-    has_variants::<TaskState>([5; LEVELS]);
+fn the_variants_of_this_level_are_pinned() {
+    assert_eq!(LEVEL, 18);
+    has_variants::<Command>(50);
+    has_variants::<AuditAction>(22);
+    has_variants::<CertificateOrigin>(3);
+    has_variants::<CircuitState>(3);
+    has_variants::<Completion>(3);
+    has_variants::<DeliveryState>(2);
+    has_variants::<EventKind>(3);
+    has_variants::<Expiry>(3);
+    has_variants::<Failure>(9);
+    has_variants::<Naming>(3);
+    has_variants::<PluginState>(4);
+    has_variants::<Revoked>(2);
+    has_variants::<Role>(4);
+    has_variants::<Settlement>(2);
+    has_variants::<SharedService>(2);
+    has_variants::<Stage>(9);
+    has_variants::<TaskKind>(3);
+    has_variants::<TaskState>(5);
+    has_variants::<Visibility>(3);
+    has_variants::<WebhookChange>(3);
 }
 
 #[test]
@@ -324,113 +386,7 @@ fn a_command_reports_the_level_that_it_needs() {
         tenant: TenantId::default(),
         change: WebhookChange::Disable,
         now: 1,
+        actor: None,
     });
     assert_eq!(change.level(), 3);
-}
-
-#[test]
-fn a_cluster_above_this_builds_level_is_refused() {
-    let (found, known) = (LEVEL + 1, LEVEL);
-    let raise = Command::from(RaiseLevel { level: found });
-    assert_eq!(
-        Command::decode(&raise.encode().unwrap()),
-        Err(CommandError::Level { found, known })
-    );
-    let mut ledger = Ledger::new();
-    let _ = ledger.apply(&raise);
-    let lower = ledger.apply(&RaiseLevel { level: known }.into());
-    assert_eq!(lower, Outcome::LevelRaised);
-    assert_eq!(ledger.state.level(), found, "it never falls");
-    // By its version: what came with the level may stand anywhere before it, and not be readable.
-    let mut bytes = ledger.state.encode().unwrap();
-    let error = State::decode(&bytes).unwrap_err();
-    assert!(matches!(error, StateError::Version { .. }), "{error}");
-    assert!(error.is_newer());
-    bytes[9] -= 1;
-    let error = State::decode(&bytes).unwrap_err();
-    assert_eq!(error, StateError::Level { found, known });
-    assert!(error.is_newer());
-}
-
-#[test]
-fn a_foreign_or_damaged_state_is_refused() {
-    let bytes = Ledger::with_proof().state.encode().unwrap();
-    let decode = |bytes: &[u8]| State::decode(bytes).unwrap_err();
-    assert_eq!(decode(&bytes[..20]), StateError::Header { bytes: 20 });
-    let mut foreign = bytes.clone();
-    foreign[0] ^= 1;
-    assert!(matches!(decode(&foreign), StateError::Header { .. }));
-    let mut newer = bytes.clone();
-    newer[9] = 25;
-    assert_eq!(
-        decode(&newer),
-        StateError::Version {
-            found: 25,
-            known: 24
-        }
-    );
-    assert!(decode(&newer).is_newer());
-    newer[9] = 1;
-    assert_eq!(
-        decode(&newer),
-        StateError::Version {
-            found: 1,
-            known: 24
-        }
-    );
-    assert!(!decode(&newer).is_newer());
-    let last = bytes.len() - 1;
-    for place in [12, 60, last] {
-        let mut damaged = bytes.clone();
-        damaged[place] ^= 0x10;
-        assert!(
-            matches!(decode(&damaged), StateError::Damaged { .. }),
-            "at {place}"
-        );
-    }
-    assert!(matches!(decode(&bytes[..last]), StateError::Damaged { .. }));
-}
-
-#[test]
-fn a_state_with_the_right_digest_but_other_contents_is_refused() {
-    let bytes = Ledger::with_proof().state.encode().unwrap();
-    let with_body = |body: &[u8]| {
-        let digest = aureole_ledger::Digest::of(body);
-        [&bytes[..10], digest.as_bytes(), body].concat()
-    };
-    for body in [&[0xff; 3][..], &[&bytes[42..], &[0]].concat()] {
-        let error = State::decode(&with_body(body)).unwrap_err();
-        assert!(matches!(error, StateError::Malformed { .. }), "{error}");
-    }
-}
-
-#[test]
-fn a_snapshot_holds_several_ceremonies_and_only_the_default_one_serves_earlier_builds() {
-    use aureole_ledger::{CeremonyParams, Digest, commands::KeepCeremony};
-    let mut state = State::new();
-    let _ = state.apply(&RaiseLevel { level: LEVEL }.into());
-    let files = [("axiom-85", 20), ("hermez", 14), ("hermez", 16)];
-    for (name, k) in files {
-        let params = CeremonyParams {
-            k,
-            digest: Digest::of(&k.to_le_bytes()),
-        };
-        let _ = state.apply(
-            &KeepCeremony {
-                name: name.into(),
-                params,
-                now: 1,
-            }
-            .into(),
-        );
-    }
-    let state = State::decode(&state.encode().unwrap()).unwrap();
-    assert!(
-        state
-            .ceremonies()
-            .map(|(name, it)| (name, it.k))
-            .take(3)
-            .eq(files)
-    );
-    assert_eq!(state.ceremony().unwrap().k, 16);
 }

@@ -2,7 +2,7 @@
 
 use aureole_ledger::commands::{
     LeaseTask, PublishVerifyingKey, RaiseLevel, RecordCircuitSize, RegisterCircuit, RegisterPlugin,
-    RegisterWeighed, RetirePlugin, RevokeVerifyingKey, SharePlugin, UseCircuit,
+    RetirePlugin, RevokeVerifyingKey, SharePlugin, UseCircuit,
 };
 use aureole_ledger::limits::{
     CIRCUITS_MAX, CIRCUITS_OF_TENANT_MAX, EVICTABLE_BYTES_MAX, EVICTABLE_PARAMS_BYTES_MAX,
@@ -43,13 +43,14 @@ fn register(ledger: &Ledger, number: u64) -> RegisterCircuit {
         task: preparation(number),
         now: ledger.now,
         tenant: TenantId::default(),
+        params_bytes: 0,
     }
 }
 
 fn weighed(ledger: &Ledger, number: u64, params_bytes: u64) -> Command {
-    Command::from(RegisterWeighed {
-        register: register(ledger, number),
+    Command::from(RegisterCircuit {
         params_bytes,
+        ..register(ledger, number)
     })
 }
 

@@ -1,6 +1,6 @@
 //! Failed and stopped work costs its tenant all the time that it took. The cluster's faults cost no quota.
 
-use aureole_ledger::commands::{ExpireTask, FailMeasured, OutgrowWorker, RaiseLevel, RenewLeases};
+use aureole_ledger::commands::{ExpireTask, FailAttempt, OutgrowWorker, RaiseLevel, RenewLeases};
 use aureole_ledger::limits::ATTEMPT_MS_MIN;
 use aureole_ledger::{
     AttemptRef, Command, Expiry, LEVEL, Millis, Outcome, Problem, State, TenantId, codes,
@@ -115,8 +115,12 @@ fn a_failure_on_several_cores_costs_its_processor_time() {
             else {
                 panic!("no failure");
             };
-            let processor_ms = 18_000;
-            FailMeasured { fail, processor_ms }.into()
+            let processor_ms = Some(18_000);
+            FailAttempt {
+                processor_ms,
+                ..fail
+            }
+            .into()
         });
     assert_eq!(cost, (18_000, 18_000));
 }

@@ -206,6 +206,7 @@ fn commands(ledger: &Ledger, step: &Step) -> Vec<Command> {
             task: task_id(task),
             now,
             tenant: TenantId::default(),
+            params_bytes: 0,
         }),
         Step::Submit {
             plugin,
@@ -222,6 +223,8 @@ fn commands(ledger: &Ledger, step: &Step) -> Vec<Command> {
             tenant: TenantId::default(),
             deadline: None,
             input_bytes: 0,
+            labels: Vec::new(),
+            submitter: None,
         }),
         Step::Lease { task, skew, worker } => {
             let attempt = attempt(ledger, task, 1 + skew).attempt;
@@ -274,6 +277,7 @@ fn commands(ledger: &Ledger, step: &Step) -> Vec<Command> {
                     problem,
                     retryable: code < 2,
                     now,
+                    processor_ms: None,
                 })
             }
         }
@@ -491,7 +495,7 @@ proptest! {
     fn a_plan_is_never_refused_and_never_overfills_a_worker(steps in steps()) {
         let mut ledger = play(&steps, |_, _, _, _| Ok(()))?;
         for command in ledger.plan(&SLOTS) {
-            prop_assert!(command.encode().is_ok());
+            prop_assert!(command.encode(aureole_ledger::LEVEL).is_ok());
             let fresh = matches!(command, Command::LeaseTask { .. });
             let outcome = ledger.apply(&command);
             prop_assert!(!matches!(outcome, Outcome::Refused(_)), "{:?}", outcome);
@@ -532,7 +536,7 @@ proptest! {
         let cut = (log.len() as f64 * cut) as usize;
         let (mut whole, mut first) = (State::new(), State::new());
         for command in &log {
-            let bytes = command.encode().unwrap();
+            let bytes = command.encode(aureole_ledger::LEVEL).unwrap();
             let _ = whole.apply(&Command::decode(&bytes).unwrap());
         }
         for command in &log[..cut] {

@@ -124,6 +124,7 @@ impl Ledger {
             task: task_id(task),
             now: self.now,
             tenant: TenantId::default(),
+            params_bytes: 0,
         })
     }
 
@@ -138,6 +139,8 @@ impl Ledger {
             tenant: TenantId::default(),
             deadline: None,
             input_bytes: 0,
+            labels: Vec::new(),
+            submitter: None,
         })
     }
 
@@ -181,6 +184,7 @@ impl Ledger {
             now,
             peak_memory_bytes: None,
             acceptance: Acceptance::none(),
+            processor_ms: None,
         })
     }
 
@@ -206,6 +210,7 @@ impl Ledger {
             problem,
             retryable,
             now: self.now,
+            processor_ms: None,
         })
     }
 
@@ -230,6 +235,7 @@ impl Ledger {
             attempt,
             reason,
             now: self.now,
+            losses_max: None,
         })
     }
 
@@ -323,6 +329,7 @@ impl Ledger {
             task,
             now,
             tenant: TenantId::default(),
+            params_bytes: 0,
         }));
         let attempt = AttemptRef { task, attempt: 1 };
         let _ = self.apply(&Command::from(LeaseTask {
@@ -374,6 +381,8 @@ impl Ledger {
             tenant: TenantId::new(tenant).unwrap(),
             deadline,
             input_bytes: 0,
+            labels: Vec::new(),
+            submitter: None,
         }));
         assert!(matches!(
             outcome,

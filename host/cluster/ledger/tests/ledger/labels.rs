@@ -1,7 +1,7 @@
 //! Labels and erasures: what lists find, and what goes when.
 
 use aureole_ledger::commands::{
-    CreateWebhook, EraseTask, ForgetErased, ForgetTasks, RaiseLevel, SubmitLabelled,
+    CreateWebhook, EraseTask, ForgetErased, ForgetTasks, RaiseLevel, SubmitTask,
 };
 use aureole_ledger::limits::ERASURES_MAX;
 use aureole_ledger::{
@@ -26,13 +26,19 @@ fn submit(ledger: &mut Ledger, circuit: CircuitId, task: u8, value: &str) {
         unreachable!()
     };
     let labels = vec![order(value)];
-    let outcome = ledger.apply(&SubmitLabelled { submit, labels }.into());
+    let outcome = ledger.apply(&SubmitTask { labels, ..submit }.into());
     assert!(matches!(outcome, Outcome::TaskSubmitted { .. }));
 }
 
 fn erase(task: TaskId, now: Millis) -> Command {
     let tenant = TenantId::default();
-    EraseTask { task, tenant, now }.into()
+    EraseTask {
+        task,
+        tenant,
+        now,
+        actor: None,
+    }
+    .into()
 }
 
 /// The tasks with a label, newest first. A state from a snapshot must find the same.
@@ -66,7 +72,7 @@ fn a_label_finds_its_tasks_in_each_phase_until_they_are_forgotten() {
     ledger.complete(attempt, "w", proved("one"));
     ledger.lease(3, "w");
     let state = &ledger.state;
-    assert_eq!(state.labels(&task_id(1)), [order("7")]);
+    assert_eq!(state.task(&task_id(1)).unwrap().labels, [order("7")]);
     assert_eq!(found(state, "7", None, None), [4, 3, 1].map(task_id));
     assert_eq!(found(state, "7", Some("other"), None), []);
     for (phase, task) in [
@@ -82,7 +88,7 @@ fn a_label_finds_its_tasks_in_each_phase_until_they_are_forgotten() {
     let (tasks, now) = (vec![task_id(1)], ledger.now);
     let _ = ledger.apply(&ForgetTasks { tasks, now }.into());
     assert_eq!(found(&ledger.state, "7", None, None), [4, 3].map(task_id));
-    assert_eq!(ledger.state.labels(&task_id(1)), []);
+    assert_eq!(ledger.state.task(&task_id(1)), None);
 }
 
 #[test]
@@ -96,8 +102,15 @@ fn an_erasure_takes_labels_and_events_at_once_and_the_task_once_the_archive_has_
         public_inputs: true,
         created_at: ledger.now,
         missed: 0,
+        status: None,
     };
-    let _ = ledger.apply(&CreateWebhook { webhook }.into());
+    let _ = ledger.apply(
+        &CreateWebhook {
+            webhook,
+            actor: None,
+        }
+        .into(),
+    );
     let (task, now) = (task_id(1), ledger.now);
     for (number, value) in [(1, "planted"), (2, "8")] {
         submit(&mut ledger, circuit, number, value);
@@ -110,7 +123,13 @@ fn an_erasure_takes_labels_and_events_at_once_and_the_task_once_the_archive_has_
         ledger.complete(attempt, "w", proved(value));
     }
     let tenant = TenantId::new("other").unwrap();
-    let foreign = EraseTask { task, tenant, now }.into();
+    let foreign = EraseTask {
+        task,
+        tenant,
+        now,
+        actor: None,
+    }
+    .into();
     assert_eq!(ledger.refusal(&foreign), Refusal::UnknownTask(task));
     let log = ledger.state.log().clone();
     for at in [now, now + 1] {
@@ -158,10 +177,7 @@ fn a_cluster_with_a_member_of_the_last_release_takes_neither_labels_nor_erasures
         unreachable!()
     };
     let labels = vec![order("7")];
-    for command in [
-        SubmitLabelled { submit, labels }.into(),
-        erase(task_id(1), 1),
-    ] {
+    for command in [SubmitTask { labels, ..submit }.into(), erase(task_id(1), 1)] {
         assert_eq!(command.level(), 14);
     }
 }

@@ -40,6 +40,7 @@ mod room;
 mod schedule;
 mod settings;
 mod shared_names;
+mod snapshots;
 mod steady;
 mod tasks;
 mod tenants;

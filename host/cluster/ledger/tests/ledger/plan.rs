@@ -17,6 +17,8 @@ fn submit(ledger: &mut Ledger, circuit: aureole_ledger::CircuitId, task: u8, pri
         tenant: TenantId::default(),
         deadline: None,
         input_bytes: 0,
+        labels: Vec::new(),
+        submitter: None,
     });
     assert!(matches!(
         ledger.apply(&command),

@@ -98,6 +98,7 @@ impl Shop {
             task,
             now: self.ledger.now,
             tenant: TenantId::default(),
+            params_bytes: 0,
         });
         self.finish(task, Completion::CircuitPrepared(facts("circuit")));
     }
@@ -114,6 +115,8 @@ impl Shop {
             tenant: TenantId::default(),
             deadline: None,
             input_bytes: 0,
+            labels: Vec::new(),
+            submitter: None,
         });
         self.finish(task, proved(&task.to_string()));
         task
@@ -233,7 +236,9 @@ fn a_pass_names_each_circuit_once_in_commands_that_fit_the_log() {
     for candidate in &mut largest.circuits {
         candidate.proofs = u32::MAX;
     }
-    Command::from(largest).encode().unwrap();
+    Command::from(largest)
+        .encode(aureole_ledger::LEVEL)
+        .unwrap();
 }
 
 #[test]

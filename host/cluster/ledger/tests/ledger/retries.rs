@@ -1,10 +1,10 @@
 //! Where a task goes after a failure, and what a lost worker costs it.
 
-use aureole_ledger::commands::{ExpireLease, LoseLease, RaiseLevel};
+use aureole_ledger::commands::{ExpireLease, RaiseLevel};
 use aureole_ledger::limits::{ATTEMPTS_MAX, BACKOFF_MAX_MS};
 use aureole_ledger::{
-    Command, Expiry, LEVEL, State, TaskPhase, UnmetRequirement, Wait, WorkerHealth, WorkerView,
-    codes, explain,
+    Expiry, LEVEL, State, TaskPhase, UnmetRequirement, Wait, WorkerHealth, WorkerView, codes,
+    explain,
 };
 
 use crate::kit::{Leased, Ledger, UNKNOWN, task_id, view};
@@ -80,7 +80,7 @@ fn lost_workers_have_a_limit_of_their_own() {
     fail_on(&mut ledger, "w");
     fail_on(&mut ledger, "w");
     for loss in 1..=losses_max {
-        assert_eq!(ledger.state.losses(&task_id(1)), loss - 1);
+        assert_eq!(ledger.task(task_id(1)).losses, loss - 1);
         let attempt = ledger.lease(1, "w");
         ledger.now += BACKOFF_MAX_MS;
         let expired = ExpireLease {
@@ -88,11 +88,9 @@ fn lost_workers_have_a_limit_of_their_own() {
             attempt: attempt.attempt,
             reason: [Expiry::Deadline, Expiry::WorkerRestarted][loss as usize % 2],
             now: ledger.now,
+            losses_max: Some(losses_max),
         };
-        let _ = ledger.apply(&Command::from(LoseLease {
-            expired,
-            losses_max,
-        }));
+        let _ = ledger.apply(&expired.into());
         ledger.state = State::decode(&ledger.state.encode().unwrap()).unwrap();
         ledger.now += BACKOFF_MAX_MS;
     }
@@ -104,9 +102,5 @@ fn lost_workers_have_a_limit_of_their_own() {
         problem.detail.starts_with("7 workers were lost"),
         "{problem}"
     );
-    assert_eq!(
-        ledger.state.losses(&task_id(1)),
-        0,
-        "the count ends with it"
-    );
+    assert_eq!(ledger.task(task_id(1)).losses, 0, "the count ends with it");
 }

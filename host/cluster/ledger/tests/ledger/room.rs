@@ -67,6 +67,7 @@ fn circuit(ledger: &Ledger, component: Digest, params: &str, task: u16) -> Comma
         task: wide_id(task),
         now: ledger.now,
         tenant: acme(),
+        params_bytes: 0,
     })
 }
 
@@ -93,6 +94,7 @@ fn inspect(ledger: &mut Ledger, task: u16, version: Option<&str>) {
             problem: Problem::new("plugin.trap", "it went wrong"),
             retryable: false,
             now,
+            processor_ms: None,
         });
         let _ = ledger.apply(&failed);
         return;

@@ -217,9 +217,7 @@ fn from_level_10_a_plugin_has_its_first_signer_and_the_newest_ones() {
         for signer in all.clone().flat_map(|it| [it, it]) {
             accept(&mut ledger, SignPlugin { component, signer });
         }
-        let signers = ledger
-            .state
-            .signers(ledger.state.plugin(&component).unwrap());
+        let signers = ledger.state.plugin(&component).unwrap().signers();
         assert!(signers.eq(all.clone().take(1).chain(all.skip(20 - later))));
     }
 }

@@ -20,6 +20,8 @@ fn keyed(ledger: &Ledger, circuit: CircuitId, task: u8, key: Idempotency) -> Com
         tenant: TenantId::default(),
         deadline: None,
         input_bytes: 0,
+        labels: Vec::new(),
+        submitter: None,
     })
 }
 
@@ -51,6 +53,8 @@ fn the_same_submission_is_one_task() {
         tenant: TenantId::default(),
         deadline: None,
         input_bytes: 0,
+        labels: Vec::new(),
+        submitter: None,
     });
     assert_eq!(ledger.refusal(&other), Refusal::TaskExists(task_id(1)));
 }
@@ -259,7 +263,7 @@ fn a_command_that_names_too_many_tasks_is_not_proposed() {
     });
     let max = FORGET_MAX as u64;
     assert_eq!(
-        forget.encode(),
+        forget.encode(aureole_ledger::LEVEL),
         Err(CommandError::TooMany {
             items: max + 1,
             max

@@ -68,6 +68,8 @@ fn submit(ledger: &Ledger, of: &str, circuit: CircuitId, task: TaskId, bytes: u6
         tenant: tenant(of),
         deadline: None,
         input_bytes: bytes,
+        labels: Vec::new(),
+        submitter: None,
     })
 }
 
@@ -394,6 +396,7 @@ fn core_seconds_are_limited_by_the_hour_and_say_when_it_ends() {
         now: ledger.now,
         peak_memory_bytes: None,
         acceptance: aureole_ledger::Acceptance::none(),
+        processor_ms: None,
     });
     let _ = ledger.apply(&complete);
     let usage = ledger.state.usage(&tenant("acme"));
@@ -452,6 +455,7 @@ fn a_plugin_is_its_uploaders_until_it_is_shared() {
         task: task_id(9),
         now: ledger.now,
         tenant: tenant("beta"),
+        params_bytes: 0,
     });
     assert_eq!(
         ledger.refusal(&foreign),
@@ -685,7 +689,7 @@ fn the_largest_commands_of_tenants_fit_half_a_page() {
         ..key(1, &"t".repeat(63), u64::MAX)
     };
     for command in [share, create(key)] {
-        let bytes = command.encode().unwrap().len();
+        let bytes = command.encode(LEVEL).unwrap().len();
         assert!(bytes <= 2560, "{}: {bytes}", command.name());
     }
 }

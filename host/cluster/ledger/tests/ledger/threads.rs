@@ -1,6 +1,6 @@
 //! The threads of a lease on workers with many cores, and what they cost.
 
-use aureole_ledger::commands::{CompleteMeasured, RaiseLevel};
+use aureole_ledger::commands::RaiseLevel;
 use aureole_ledger::{Command, LEVEL, Stage, TenantId, Timings};
 
 use crate::kit::{Ledger, proved, view, wide_id};
@@ -63,10 +63,8 @@ fn charge(level: u32, work: u64, cores: u32, prove_ms: u64, processor_ms: u64) -
         panic!("{command:?} completes no task");
     };
     complete.timings = Timings::from([(Stage::Prove, prove_ms * 1000)]);
-    let _ = ledger.apply(&Command::from(CompleteMeasured {
-        complete,
-        processor_ms,
-    }));
+    complete.processor_ms = Some(processor_ms);
+    let _ = ledger.apply(&complete.into());
     used(&ledger) - before
 }
 

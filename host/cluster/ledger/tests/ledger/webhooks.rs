@@ -36,12 +36,19 @@ impl Ledger {
             public_inputs: false,
             created_at: self.now,
             missed: 7,
+            status: None,
         }
     }
 
     fn subscribe(&mut self, number: u8, of: &str, events: &[EventKind]) {
         let webhook = self.hook_record(number, of, events);
-        let outcome = self.apply(&CreateWebhook { webhook }.into());
+        let outcome = self.apply(
+            &CreateWebhook {
+                webhook,
+                actor: None,
+            }
+            .into(),
+        );
         assert_eq!(outcome, Outcome::WebhookCreated);
     }
 
@@ -71,6 +78,7 @@ impl Ledger {
             tenant: tenant(of),
             change,
             now: self.now,
+            actor: None,
         })
     }
 
@@ -323,6 +331,8 @@ fn a_webhooks_status_survives_a_snapshot_and_is_deleted_with_it() {
     let delete = Command::from(DeleteWebhook {
         webhook: hook(1),
         tenant: tenant("default"),
+        now: 0,
+        actor: None,
     });
     let _ = ledger.apply(&delete);
     let status = ledger.state.webhook_status(&hook(1));
@@ -339,6 +349,8 @@ fn another_tenants_webhook_is_reported_as_unknown() {
         let delete = Command::from(DeleteWebhook {
             webhook: hook(number),
             tenant: tenant("other"),
+            now: 0,
+            actor: None,
         });
         let replay = ledger.replay_command(number, "other", task_id(1));
         let change = ledger.change_command(number, "other", WebhookChange::RotateSecret);
@@ -364,16 +376,30 @@ fn a_subscription_is_made_once_and_gone_with_what_it_waited_for() {
     ledger.subscribe(1, "default", &EventKind::ALL);
     assert_eq!(ledger.state.webhook_count(), 1);
     let webhook = ledger.hook_record(1, "default", &[EventKind::Done]);
-    let refusal = ledger.refusal(&CreateWebhook { webhook }.into());
+    let refusal = ledger.refusal(
+        &CreateWebhook {
+            webhook,
+            actor: None,
+        }
+        .into(),
+    );
     assert_eq!(refusal, Refusal::WebhookExists(hook(1)));
     assert_eq!(refusal.code(), "webhook.exists");
     let webhook = ledger.hook_record(2, "default", &[]);
-    let refusal = ledger.refusal(&CreateWebhook { webhook }.into());
+    let refusal = ledger.refusal(
+        &CreateWebhook {
+            webhook,
+            actor: None,
+        }
+        .into(),
+    );
     assert_eq!(refusal.code(), "webhook.events");
     ledger.cancelled("default", circuit, task_id(1));
     let delete = Command::from(DeleteWebhook {
         webhook: hook(1),
         tenant: tenant("default"),
+        now: 0,
+        actor: None,
     });
     assert_eq!(ledger.apply(&delete), Outcome::WebhookDeleted);
     assert_eq!(ledger.pending(), []);
@@ -399,7 +425,13 @@ fn subscriptions_and_urls_have_limits() {
         ledger.subscribe(number, "default", &EventKind::ALL);
     }
     let webhook = ledger.hook_record(99, "default", &EventKind::ALL);
-    let refusal = ledger.refusal(&CreateWebhook { webhook }.into());
+    let refusal = ledger.refusal(
+        &CreateWebhook {
+            webhook,
+            actor: None,
+        }
+        .into(),
+    );
     assert!(
         matches!(refusal, Refusal::Limit { max: 16, .. }),
         "{refusal}"
@@ -409,17 +441,26 @@ fn subscriptions_and_urls_have_limits() {
         url: "x".repeat(1025),
         ..ledger.hook_record(98, "other", &EventKind::ALL)
     };
-    let refusal = ledger.refusal(&CreateWebhook { webhook }.into());
+    let refusal = ledger.refusal(
+        &CreateWebhook {
+            webhook,
+            actor: None,
+        }
+        .into(),
+    );
     assert!(matches!(refusal, Refusal::Limit { max: 1024, .. }));
     let webhook = WebhookRecord {
         url: "x".repeat(1024),
         tenant: tenant(&"t".repeat(63)),
         ..ledger.hook_record(97, "other", &EventKind::ALL)
     };
-    let bytes = Command::from(CreateWebhook { webhook })
-        .encode()
-        .unwrap()
-        .len();
+    let bytes = Command::from(CreateWebhook {
+        webhook,
+        actor: None,
+    })
+    .encode(LEVEL)
+    .unwrap()
+    .len();
     assert!(bytes <= 2048, "{bytes}");
 }
 
@@ -480,12 +521,26 @@ fn play(ledger: &mut Ledger, circuit: CircuitId, step: &Step) {
             let kinds = kinds.filter(|(bit, _)| set & (1 << bit) != 0);
             let kinds: Vec<EventKind> = kinds.map(|(_, kind)| kind).collect();
             let webhook = ledger.hook_record(number, TENANTS[usize::from(of)], &kinds);
-            let _ = ledger.apply(&CreateWebhook { webhook }.into());
+            let _ = ledger.apply(
+                &CreateWebhook {
+                    webhook,
+                    actor: None,
+                }
+                .into(),
+            );
         }
         Step::Delete(number) => {
             for of in TENANTS {
                 let (webhook, tenant) = (hook(number), tenant(of));
-                let _ = ledger.apply(&DeleteWebhook { webhook, tenant }.into());
+                let _ = ledger.apply(
+                    &DeleteWebhook {
+                        webhook,
+                        tenant,
+                        now: 0,
+                        actor: None,
+                    }
+                    .into(),
+                );
             }
         }
         Step::End(task) => {

@@ -6,8 +6,7 @@ use std::time::Duration;
 use aureole_coordinator::Coordinator;
 use aureole_desk::Desk;
 use aureole_ledger::commands::{
-    AuditedChange, CancelTask, ChangeWebhook, ConfigurePlugin, DeleteWebhook, EraseTask,
-    RetirePlugin, SharePlugin,
+    CancelTask, ChangeWebhook, ConfigurePlugin, DeleteWebhook, EraseTask, RetirePlugin, SharePlugin,
 };
 use aureole_ledger::limits::{AUDIT_WAITING_MAX, ERASURES_MAX};
 use aureole_ledger::{
@@ -168,7 +167,12 @@ impl<'a> Repeater<'a> {
             .coordinator
             .read(|state| state.task(&task).is_some_and(|it| !it.is_finished()));
         let cancel = is_open.then(|| CancelTask { task, now }.into());
-        let erase = self.audited(AuditedChange::EraseTask(EraseTask { task, tenant, now }));
+        let erase = Command::from(EraseTask {
+            task,
+            tenant,
+            now,
+            actor: Some(ACTOR.to_owned()),
+        });
         Ok(cancel.into_iter().chain([erase]).collect())
     }
 
@@ -177,9 +181,11 @@ impl<'a> Repeater<'a> {
         let changes = self.coordinator.read(|state| match *withdrawal {
             Withdrawal::Webhook(webhook) => {
                 let tenant = state.webhook(&webhook)?.tenant.clone();
-                Some(vec![AuditedChange::DeleteWebhook(DeleteWebhook {
+                Some(vec![Command::from(DeleteWebhook {
                     webhook,
                     tenant,
+                    now,
+                    actor: Some(ACTOR.to_owned()),
                 })])
             }
             Withdrawal::WebhookSecret(webhook, number) => {
@@ -187,11 +193,12 @@ impl<'a> Repeater<'a> {
                     state.webhook(&webhook)?.tenant.clone(),
                     WebhookChange::RotateSecret,
                 );
-                let rotation = AuditedChange::ChangeWebhook(ChangeWebhook {
+                let rotation = Command::from(ChangeWebhook {
                     webhook,
                     tenant,
                     change,
                     now,
+                    actor: Some(ACTOR.to_owned()),
                 });
                 // A damaged number must not ask for billions of commands. The next run goes on.
                 let missed = number
@@ -201,11 +208,7 @@ impl<'a> Repeater<'a> {
             }
             _ => None,
         });
-        changes
-            .into_iter()
-            .flatten()
-            .map(|change| self.audited(change))
-            .collect()
+        changes.unwrap_or_default()
     }
 
     fn of_plugin(
@@ -258,10 +261,6 @@ impl<'a> Repeater<'a> {
                 ),
             }
         })
-    }
-
-    fn audited(&self, change: AuditedChange) -> Command {
-        self.desk.audited(change, ACTOR.to_owned())
     }
 
     /// The ledger holds only so many erasures and audit entries until the archive has them.
