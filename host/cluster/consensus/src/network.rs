@@ -52,24 +52,6 @@ use crate::raft::{LogId, Member, Snapshot, Types, Vote};
 use crate::snapshot::{SnapshotError, SnapshotFile, SnapshotState};
 use crate::timeouts::Timeouts;
 
-/// The header of an answer to `Hello` that has the position of the member's newest entry.
-const NEWEST_HEADER: &str = "aureole-newest-bin";
-
-/// The header of that answer that has the member's speed.
-const SPEED_HEADER: &str = "aureole-speed-bin";
-
-/// The header of that answer that has the member's standing.
-const STANDING_HEADER: &str = "aureole-standing-bin";
-
-/// The header of that answer that has the id of the member's certificate.
-const CERTIFICATE_HEADER: &str = "aureole-certificate-bin";
-
-/// The header of that answer that has the member's condition.
-const CONDITION_HEADER: &str = "aureole-condition-bin";
-
-/// A member adds this header to that answer while it could not work as the leader.
-const UNFIT_HEADER: &str = "aureole-unfit";
-
 /// Why a member gave no answer.
 #[derive(Debug, Error)]
 pub(crate) enum PeerError {
@@ -218,8 +200,9 @@ impl Network {
         let answer = tokio::time::timeout(HELLO_PATIENCE, client.hello(request)).await;
         let reply = answer.map_err(silent)?;
         let reply = reply.map_err(|status| refused(0, address, &status))?;
-        let certificate = header(&reply, CERTIFICATE_HEADER);
-        Ok((reply.into_inner(), certificate))
+        let hello = v1::HelloReply::of(reply);
+        let certificate = field(hello.certificate.as_deref());
+        Ok((hello, certificate))
     }
 }
 
@@ -331,7 +314,7 @@ impl Peer {
     /// Asks the member for its identity, and whether it hears a leader.
     pub(crate) async fn hello(&self) -> Result<v1::HelloReply, PeerError> {
         let patience = self.network.timeouts.candidacy_answer();
-        Ok(self.greet(None, patience).await?.into_inner())
+        self.greet(None, patience).await
     }
 
     /// As [`Self::hello`], with the position of the member's newest entry.
@@ -341,45 +324,44 @@ impl Peer {
     ) -> Result<(v1::HelloReply, Option<LogId>), PeerError> {
         let patience = self.network.timeouts.candidacy_answer();
         let answer = self.greet(Some(caller), patience).await?;
-        let newest = header::<encoding::LogId>(&answer, NEWEST_HEADER).map(LogId::from);
-        Ok((answer.into_inner(), newest))
+        let newest = field::<encoding::LogId>(answer.newest.as_deref()).map(LogId::from);
+        Ok((answer, newest))
     }
 
     /// Returns whether the member could work as the leader, and how fast it is.
     pub(crate) async fn report(&self, patience: Duration) -> Result<Report, PeerError> {
         let answer = self.greet(None, patience).await?;
         Ok(Report {
-            is_unfit: answer.metadata().contains_key(UNFIT_HEADER),
-            speed: header(&answer, SPEED_HEADER).unwrap_or_default(),
-            standing: header(&answer, STANDING_HEADER).unwrap_or_default(),
-            condition: header(&answer, CONDITION_HEADER).unwrap_or_default(),
+            is_unfit: answer.is_unfit,
+            speed: field(answer.speed.as_deref()).unwrap_or_default(),
+            standing: field(answer.standing.as_deref()).unwrap_or_default(),
+            condition: field(answer.condition.as_deref()).unwrap_or_default(),
         })
     }
 
     /// Returns the id of the member's certificate, if the member answers and has one.
     pub(crate) async fn certificate(&self) -> Option<CertificateId> {
         let answer = self.greet(None, HELLO_PATIENCE).await.ok()?;
-        header(&answer, CERTIFICATE_HEADER)
+        field(answer.certificate.as_deref())
     }
 
     async fn greet(
         &self,
         caller: Option<v1::KnownMember>,
         patience: Duration,
-    ) -> Result<tonic::Response<v1::HelloReply>, PeerError> {
+    ) -> Result<v1::HelloReply, PeerError> {
         let request = v1::HelloRequest {
             cluster: self.network.identity.cluster.clone(),
             caller,
         };
         let send = |mut client: RaftClient<Channel>| async move { client.hello(request).await };
         let answer = self.within(patience, send).await?;
-        let answer = answer.map_err(|status| self.refused(&status))?;
-        let hello = answer.get_ref();
+        let hello = v1::HelloReply::of(answer.map_err(|status| self.refused(&status))?);
         if (hello.member, hello.incarnation) != (self.target, self.member.incarnation) {
             let message = "another member answers at this address, or the member has lost its disk";
             return Err(self.refused(&Status::failed_precondition(message)));
         }
-        Ok(answer)
+        Ok(hello)
     }
 
     /// Tells a member that this leader's lease must not block its successor.
@@ -487,8 +469,9 @@ impl RaftNetworkV2<Types> for Peer {
     }
 }
 
-fn header<T: DeserializeOwned>(answer: &tonic::Response<v1::HelloReply>, name: &str) -> Option<T> {
-    decode(&answer.metadata().get_bin(name)?.to_bytes().ok()?).ok()
+/// Decodes a field of an answer to `Hello`. One that this build cannot read counts as absent.
+fn field<T: DeserializeOwned>(bytes: Option<&[u8]>) -> Option<T> {
+    decode(bytes?).ok()
 }
 
 fn sized(channel: Channel) -> RaftClient<Channel> {

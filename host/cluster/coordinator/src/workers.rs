@@ -331,8 +331,7 @@ impl Workers for WorkersService {
         &self,
         request: Request<v1::ProgressRequest>,
     ) -> Result<Response<v1::ProgressReply>, Status> {
-        let offered = v1::CircuitPrepared::offered_with(&request);
-        let request = request.into_inner();
+        let request = v1::ProgressRequest::of(request);
         let worker = wire::worker_id(&request.worker_id)?;
         let attempt = wire::attempt(request.attempt.as_ref())?;
         let stage = wire::stage(request.stage)?;
@@ -343,7 +342,7 @@ impl Workers for WorkersService {
             if self.inner.hub.stage(&attempt.task) != Some((attempt.attempt, stage)) {
                 self.inner.report_stage(attempt, stage);
             }
-            if let Some(offered) = offered {
+            if let Some(offered) = request.offer {
                 let taken = self
                     .inner
                     .take_offer(attempt, worker, wire::facts(&offered)?);

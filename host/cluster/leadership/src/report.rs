@@ -1,7 +1,7 @@
-//! What a member tells the others about itself, in headers of its answer to `Hello`.
+//! What a member tells the others about itself, in fields of its answer to `Hello`.
 //!
 //! The encoding has no field names, and members of earlier releases read it. So the bytes of these types must not
-//! change: new facts go into a new header.
+//! change: new facts go into a new field of that answer.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use super::reason::{HandOverReason, HealthFault, Trouble};
 /// The time of each part.
 pub(super) type PartTimes = BTreeMap<TimedPart, Duration>;
 
-/// All of a member's headers. Those that its release does not send are empty.
+/// All of those fields. Those that its release does not send are empty.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     /// Whether it could not work as the leader.

@@ -19,25 +19,6 @@ use std::fmt;
 #[path = "generated/aureole.internal.v1.rs"]
 pub mod v1;
 
-/// The metadata of a `Progress` call that offers a key.
-const OFFERED_KEY: &str = "aureole-key-bin";
-
-impl v1::CircuitPrepared {
-    /// Adds this unconfirmed result to a report of progress.
-    pub fn offer_with(&self, request: &mut tonic::Request<v1::ProgressRequest>) {
-        let value =
-            tonic::metadata::MetadataValue::from_bytes(&prost::Message::encode_to_vec(self));
-        request.metadata_mut().insert_bin(OFFERED_KEY, value);
-    }
-
-    /// Reads what [`Self::offer_with`] added.
-    #[must_use]
-    pub fn offered_with(request: &tonic::Request<v1::ProgressRequest>) -> Option<Self> {
-        let bytes = request.metadata().get_bin(OFFERED_KEY)?.to_bytes().ok()?;
-        prost::Message::decode(bytes).ok()
-    }
-}
-
 /// Hides the key, because debug output ends up in logs.
 impl fmt::Debug for v1::Prove {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

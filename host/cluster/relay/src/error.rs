@@ -9,7 +9,6 @@ use aureole_protocol::leader::Redirect;
 use tonic::{Code, Status};
 
 use super::remote::MESSAGE_BYTES_MAX;
-use super::service::UNKNOWN_VERB;
 
 /// Why one try failed.
 #[derive(Debug, thiserror::Error)]
@@ -44,7 +43,8 @@ impl RelayError {
         match status.code() {
             _ if Redirect::of(status).is_some() => Self::NotLeader(format!("{address}: {reason}")),
             _ if has_failed_connection => Self::Unreachable { address, reason },
-            Code::InvalidArgument if reason.contains(UNKNOWN_VERB) => {
+            // A leader answers a bad request with a problem. This code says that it could not even read the call.
+            Code::InvalidArgument => {
                 let detail = "the leader runs an earlier version, which lacks this operation";
                 Self::Refused(Problem::new(codes::node::UPGRADING, detail))
             }
@@ -95,7 +95,7 @@ mod tests {
                 None,
             ),
             (Status::out_of_range("too long"), "TooLarge", Some(413)),
-            (Status::invalid_argument(UNKNOWN_VERB), "Refused", Some(503)),
+            (Status::invalid_argument("any words"), "Refused", Some(503)),
         ] {
             let error = RelayError::of("member:1", &status);
             assert!(

@@ -203,8 +203,8 @@ fn desk_span(verb: &'static str, parent: Option<&str>) -> Span {
     span
 }
 
-/// Gateways recognise a leader of an earlier release by these words, so they must not change.
-pub(super) const UNKNOWN_VERB: &str = "is unknown or has unexpected arguments";
+/// A gateway of 0.2.0 looks for these words.
+const UNKNOWN_VERB: &str = "is unknown or has unexpected arguments";
 
 fn unknown(verb: &str) -> Status {
     Status::invalid_argument(format!(

@@ -15,14 +15,9 @@ use openraft::raft::{AppendError, AppendResult};
 use openraft::rt::WatchReceiver as _;
 use serde::Serialize;
 use tokio::sync::Semaphore;
-use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::message::{HandOver, MessageError, SnapshotHeader, decode, decode_append, encode};
-use super::{
-    CERTIFICATE_HEADER, CONDITION_HEADER, NEWEST_HEADER, SPEED_HEADER, STANDING_HEADER,
-    UNFIT_HEADER,
-};
 use crate::encoding::{self, AppendReply, Stop, VoteReply, VoteRequest};
 use crate::group::Group;
 use crate::limits::{
@@ -338,7 +333,9 @@ impl RaftRpc for RaftService {
             Some(_) => running.map(|()| true),
             None => self.group.raft.is_initialized().await,
         };
-        let mut reply = Response::new(v1::HelloReply {
+        let newest = newest.map(|newest| encode(&encoding::LogId::from(newest)));
+        let own = self.group.fitness.report();
+        let hello = v1::HelloReply {
             member: me.member,
             incarnation: me.incarnation,
             has_data: has_data.map_err(|fatal| Status::unavailable(fatal.to_string()))?,
@@ -347,31 +344,20 @@ impl RaftRpc for RaftService {
             hears_leader: Some(self.group.hears_leader()),
             removed: caller.map(|caller| self.group.has_removed(&caller)),
             settings: self.group.settings.clone().into_iter().collect(),
-        });
-        if let Some(newest) = newest {
-            let newest = encode(&encoding::LogId::from(newest))
-                .map_err(|error| Status::internal(error.to_string()))?;
-            let newest = MetadataValue::from_bytes(&newest);
-            reply.metadata_mut().insert_bin(NEWEST_HEADER, newest);
-        }
-        let own = self.group.fitness.report();
-        let reports = [
-            (SPEED_HEADER, encode(&own.speed)),
-            (STANDING_HEADER, encode(&own.standing)),
-            (CONDITION_HEADER, encode(&own.condition)),
-        ];
-        let tls = self.group.tls.as_ref();
-        let certificate = tls.map(|tls| (CERTIFICATE_HEADER, encode(&tls.certificate())));
-        for (name, report) in reports.into_iter().chain(certificate) {
-            if let Ok(report) = report {
-                let report = MetadataValue::from_bytes(&report);
-                reply.metadata_mut().insert_bin(name, report);
-            }
-        }
-        if own.is_unfit {
-            reply.metadata_mut().insert(UNFIT_HEADER, 1.into());
-        }
-        Ok(reply)
+            is_unfit: own.is_unfit,
+            newest: newest
+                .transpose()
+                .map_err(|error| Status::internal(error.to_string()))?,
+            certificate: self
+                .group
+                .tls
+                .as_ref()
+                .and_then(|tls| encode(&tls.certificate()).ok()),
+            speed: encode(&own.speed).ok(),
+            standing: encode(&own.standing).ok(),
+            condition: encode(&own.condition).ok(),
+        };
+        Ok(hello.with_headers())
     }
 }
 

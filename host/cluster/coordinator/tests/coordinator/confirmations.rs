@@ -91,12 +91,12 @@ async fn offered(key: &[u8]) -> (Node, Worker) {
         };
         let _ = node.coordinator.propose(submit).await.unwrap();
     }
-    let mut request = tonic::Request::new(v1::ProgressRequest {
+    let request = v1::ProgressRequest {
         worker_id: worker.id.clone(),
         attempt: Some(attempt_of(&worker.lease().await)),
         stage: v1::Stage::Keygen.into(),
-    });
-    prepared(&node, key).await.offer_with(&mut request);
+        offer: Some(prepared(&node, key).await),
+    };
     worker.client.progress(request).await.unwrap();
     (node, worker)
 }

@@ -87,6 +87,7 @@ async fn an_inspection_keeps_its_lease_while_it_reports_progress_and_moves_when_
         worker_id: first.id.clone(),
         attempt: Some(held),
         stage: v1::Stage::Compile.into(),
+        offer: None,
     };
     // Time is the subject: this is longer than the silence below.
     for _ in 0..100 {

@@ -58,6 +58,7 @@ async fn progress_is_seen_while_the_attempt_runs() {
         worker_id,
         attempt: Some(held.clone()),
         stage,
+        offer: None,
     };
     worker.client.progress(report.clone()).await.unwrap();
     let (task, stage) = (task_id(1), Stage::Witness);

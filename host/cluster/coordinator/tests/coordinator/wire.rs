@@ -54,6 +54,7 @@ async fn a_report_must_be_whole() {
         worker_id: worker_id.clone(),
         attempt: None,
         stage: 4,
+        offer: None,
     };
     let status = client.progress(report).await.unwrap_err();
     assert!(
@@ -64,6 +65,7 @@ async fn a_report_must_be_whole() {
         worker_id,
         attempt: Some(attempt(1, 1)),
         stage: 99,
+        offer: None,
     };
     let status = client.progress(report).await.unwrap_err();
     assert!(status.message().contains("no stage 99"), "{status}");

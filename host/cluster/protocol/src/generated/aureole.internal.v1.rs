@@ -6014,6 +6014,25 @@ pub struct HelloReply {
         ::prost::alloc::string::String,
         ::prost::alloc::string::String,
     >,
+    /// Whether it could not work as the leader.
+    #[prost(bool, tag = "9")]
+    pub is_unfit: bool,
+    /// The rest is encoded like the payload of a `RaftReply`.
+    /// The position of the newest entry in its log.
+    #[prost(bytes = "vec", optional, tag = "10")]
+    pub newest: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
+    /// The id of its certificate.
+    #[prost(bytes = "vec", optional, tag = "11")]
+    pub certificate: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
+    /// Its times in the last half minute.
+    #[prost(bytes = "vec", optional, tag = "12")]
+    pub speed: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
+    /// What it knows of hand-overs.
+    #[prost(bytes = "vec", optional, tag = "13")]
+    pub standing: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
+    /// Its state in the last few seconds.
+    #[prost(bytes = "vec", optional, tag = "14")]
+    pub condition: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
 /// Generated client implementations.
 pub mod raft_client {
@@ -7522,6 +7541,9 @@ pub struct ProgressRequest {
     pub attempt: ::core::option::Option<AttemptId>,
     #[prost(enumeration = "Stage", tag = "3")]
     pub stage: i32,
+    /// A preparation's unconfirmed result, with which the circuit's proofs may begin.
+    #[prost(message, optional, tag = "4")]
+    pub offer: ::core::option::Option<CircuitPrepared>,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ProgressReply {}

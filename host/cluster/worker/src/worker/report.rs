@@ -109,10 +109,12 @@ impl Reporter {
             return;
         };
         self.running.free_slot(key);
-        let mut request = Request::new(self.progress(key, Stage::Keygen));
-        prepared.offer_with(&mut request);
+        let request = v1::ProgressRequest {
+            offer: Some(prepared.clone()),
+            ..self.progress(key, Stage::Keygen)
+        };
         if !matches!(
-            timeout(CALL_TIMEOUT, client.progress(request)).await,
+            timeout(CALL_TIMEOUT, client.progress(request.with_headers())).await,
             Ok(Ok(_))
         ) {
             tracing::debug!(task = %key.task, "could not offer a key");
@@ -124,6 +126,7 @@ impl Reporter {
             worker_id: self.worker_id.clone(),
             attempt: Some(key.to_proto()),
             stage: stage_to_proto(stage).into(),
+            offer: None,
         }
     }
 

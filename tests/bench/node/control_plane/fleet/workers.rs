@@ -283,6 +283,7 @@ impl Worker {
                 worker_id: self.id.clone(),
                 attempt: lease.attempt.clone(),
                 stage: v1::Stage::Prove.into(),
+                offer: None,
             });
             let (reported, ()) =
                 tokio::join!(progress, sleep(Duration::from_millis(orders.proof_ms)));
