@@ -7,8 +7,8 @@
 
 use std::time::{Duration, Instant};
 
+use aureole_desk::Schema;
 use aureole_ir::{Annotations, CheckedCircuit, Circuit};
-use aureole_node::Schema;
 use aureole_prover::{K_MAX, LARGE_KEY_CELLS, check_unused_rows, circuit_limits, key_cells};
 use aureole_runtime::{Description, ScanReport};
 use aureole_store::{Digest, Secret};

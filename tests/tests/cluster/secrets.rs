@@ -25,7 +25,7 @@ const FURTHER: u64 = 500;
 fn layout(database: &str, redis: &Redis) -> Layout {
     let cache = redis.url();
     Layout {
-        log: "debug,aureole_node=trace,aureole_relay=trace,aureole_worker=trace,aureole_gateway=trace,\
+        log: "debug,aureole_node=trace,aureole_operator=trace,aureole_relay=trace,aureole_worker=trace,aureole_gateway=trace,\
               aureole_authority=trace,aureole_desk=trace,aureole_coordinator=trace,aureole_consensus=trace,aureole_store=trace,openraft=info",
         services: format!(
             "[archive]\nurl = \"{database}\"\nledger_tasks = 5\n[cache]\nurl = \"{cache}\"\n"

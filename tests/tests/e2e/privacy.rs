@@ -30,7 +30,7 @@ fn talkative_node() -> anyhow::Result<Node> {
 
 /// The same with further lines of configuration.
 fn talkative_node_beside(services: &str) -> anyhow::Result<Node> {
-    let log = "debug,aureole_node=trace,aureole_relay=trace,aureole_worker=trace,aureole_gateway=trace,\
+    let log = "debug,aureole_node=trace,aureole_operator=trace,aureole_relay=trace,aureole_worker=trace,aureole_gateway=trace,\
                aureole_authority=trace,aureole_desk=trace,aureole_coordinator=trace,aureole_consensus=trace,aureole_store=trace";
     Node::start_with(Options {
         log,

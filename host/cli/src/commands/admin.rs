@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 use anyhow::{Context as _, ensure};
 use aureole_client::rest::{KeyRequest, Role, TenantRequest, Timestamp};
-use aureole_node::ApiKey;
+use aureole_gateway::ApiKey;
 use serde_json::json;
 
 use super::{restore, reverify};

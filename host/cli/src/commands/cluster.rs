@@ -9,12 +9,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{anyhow, ensure};
+use aureole_authority::{Authority, Identity, Role, Transport};
+use aureole_config::Config;
+use aureole_desk::health::certificates::expiry;
 use aureole_ledger::Denylist;
-use aureole_node::tls::{Authority, Identity, Role, Transport};
-use aureole_node::{
-    ArchiveReport, Change, ClusterReport, Collection, Config, MemberReport, Operator, Plan, expiry,
-    init_cluster,
-};
+use aureole_operator::init::{Plan, init_cluster};
+use aureole_operator::{ArchiveReport, Change, ClusterReport, Collection, MemberReport, Operator};
 use serde_json::json;
 
 use crate::arguments::{Cluster, CoordinatorAccess, JoinToken};
@@ -203,7 +203,7 @@ fn certificate(
     let role = read_role(role)?;
     let authority = Authority::load(dir)?;
     let identity = authority.furnish(role, name, hosts, out)?;
-    aureole_node::private::folder(out, aureole_node::private::KEYS)?;
+    aureole_operator::private::folder(out, aureole_operator::private::KEYS)?;
     if authority.update_browser_file(dir, Some(out))? && context.output == Output::Text {
         print::remark(format_args!(
             "{} has new hosts: import it into browsers, in place of an earlier one",

@@ -6,7 +6,9 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use aureole_client::is_loopback;
-use aureole_node::{Access, Founding, NodeRole, first_key, mark_for_first_party, telemetry};
+use aureole_config::{Access, Founding, NodeRole};
+use aureole_node::{mark_for_first_party, telemetry};
+use aureole_operator::first_key::first_key;
 
 use super::serve;
 use crate::api_key::FIRST_KEYS;

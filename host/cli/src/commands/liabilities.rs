@@ -176,7 +176,7 @@ fn seed(out: &Path) -> anyhow::Result<Fp> {
     fs::create_dir_all(&customers)
         .with_context(|| format!("could not make {}", customers.display()))?;
     for secret in [&file, &customers] {
-        aureole_node::private::keep_from_git(secret);
+        aureole_operator::private::keep_from_git(secret);
     }
     let seed = field_element("", files::text(&file)?.trim());
     seed.with_context(|| format!("{} is damaged: give -o a new folder", file.display()))

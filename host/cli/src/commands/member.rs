@@ -133,7 +133,7 @@ pub(super) async fn run(context: &Context, verb: Member) -> anyhow::Result<()> {
             if !secret.exists() {
                 create_secret(&secret)
                     .with_context(|| format!("could not write {}", secret.display()))?;
-                aureole_node::private::keep_from_git(&secret);
+                aureole_operator::private::keep_from_git(&secret);
             }
             let secret = read_secret(&secret)?;
             let commitment = match chain {

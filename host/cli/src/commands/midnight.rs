@@ -78,5 +78,5 @@ pub(crate) async fn run(context: &Context, verb: Midnight) -> anyhow::Result<()>
 
 /// Where this user's circuits are installed.
 pub(super) fn installed_dir() -> anyhow::Result<PathBuf> {
-    Ok(cache::params_dir()?.join(aureole_node::Midnight::CIRCUITS))
+    Ok(cache::params_dir()?.join(aureole_config::Midnight::CIRCUITS))
 }

@@ -1,7 +1,7 @@
 //! `aureole migrate`: updates the archive's database schema.
 
-use aureole_node::Config;
-use aureole_node::migrations::Schema;
+use aureole_config::Config;
+use aureole_operator::migrations::Schema;
 use serde_json::{Value, json};
 
 use crate::arguments::Migrate;

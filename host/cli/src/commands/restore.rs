@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use anyhow::ensure;
-use aureole_node::{Config, FinishRequest, RevokedId, finish_restore, surviving_withdrawals};
+use aureole_config::Config;
+use aureole_operator::restore::{FinishRequest, RevokedId, finish_restore, surviving_withdrawals};
 use clap::Args;
 
 use crate::context::Context;

@@ -4,11 +4,10 @@ use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use anyhow::anyhow;
-use aureole_node::tls::Token;
-use aureole_node::{
-    Config, LogFormat as NodeLogFormat, Node, NodeRole, enrol, needs_enrolment,
-    raise_open_file_limit, telemetry,
-};
+use aureole_authority::Token;
+use aureole_config::{Config, LogFormat as NodeLogFormat, NodeRole};
+use aureole_node::{Node, raise_open_file_limit, telemetry};
+use aureole_operator::enrol::{enrol, needs_enrolment};
 use futures::FutureExt as _;
 use rustix::process::{Resource, Rlimit, setrlimit};
 use serde_json::json;

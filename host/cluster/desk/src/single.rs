@@ -1,4 +1,4 @@
-//! A group of one coordinator, for tests. The node's tests include this file too.
+//! A group of one coordinator, for tests. The tests of `node` and `operator` include this file too.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 use std::sync::Arc;

@@ -26,8 +26,8 @@ use futures::FutureExt as _;
 use futures::future::{self, BoxFuture, Shared};
 use tokio_util::sync::CancellationToken;
 
-use crate::config::{Config, Founding, NodeRole};
 use crate::node::StartError;
+use aureole_config::{Config, Founding, NodeRole};
 
 /// Written by `cargo xtask release`.
 const COMPONENTS: [(&str, &[u8]); 3] = [

@@ -2,7 +2,7 @@
 
 use aureole_worker_engine::memory_bytes;
 
-use crate::config::Config;
+use aureole_config::{Config, SLOTS_MAX};
 
 /// Reserved for a worker's other processes: the node, the sandboxes and the compiler. They were
 /// measured at 110 MiB during proofs of k = 14 (`cargo xtask bench memory`).
@@ -10,9 +10,6 @@ const OTHERS_BYTES_MIN: u64 = 256 << 20;
 
 /// The reserve is also at least the total memory divided by this.
 const OTHERS_PART: u64 = 8;
-
-/// The most slots that coordinators accept from a worker.
-pub(crate) const SLOTS_MAX: u32 = 256;
 
 /// The memory of a slot's idle sandbox and prover.
 const SLOT_BYTES: u64 = 8 << 20;

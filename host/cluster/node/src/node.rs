@@ -32,15 +32,15 @@ use tokio_util::sync::CancellationToken;
 
 use self::coordinator::Member;
 use self::gateway::Listeners;
-use crate::certificates::{OwnCertificates, renewal::Renewal};
-use crate::config::{Config, ConfigError, Founding, NodeRole};
 use crate::first_party::{self, Registration};
 use crate::memory;
 use crate::metrics::{self, Sources};
-use crate::private;
-use crate::tls::{
+use aureole_authority::{
     AuthorityError, Identity, IdentityError, PemError, Role, Transport, TransportError, resolve,
 };
+use aureole_config::{Config, ConfigError, Founding, NodeRole};
+use aureole_operator::certificates::{OwnCertificates, renewal::Renewal};
+use aureole_operator::private;
 
 /// How long a cluster's start waits for the first-party plugins. Two slow cores prepare them in a third of it.
 const FIRST_PARTY_WAIT: Duration = Duration::from_secs(60);
@@ -104,7 +104,7 @@ pub enum StartError {
     Keys(#[from] aureole_coordinator::blobs::KeysError),
     /// The key that signs the log's checkpoints cannot be used.
     #[error("the key of the log of proofs cannot be used")]
-    LogKey(#[from] crate::log_key::LogKeyError),
+    LogKey(#[from] aureole_operator::log_key::LogKeyError),
     /// The metrics cannot be registered.
     #[error("cannot register the metrics")]
     Meters(#[from] aureole_telemetry::MeterError),
@@ -209,7 +209,7 @@ impl Node {
             false => None,
         };
         let coordinator = member.as_ref().map(|it| it.coordinator().clone());
-        crate::denylist::start(&config, &transport, coordinator.clone(), &stop);
+        aureole_operator::denylist::start(&config, &transport, coordinator.clone(), &stop);
         let worker = match config.is(NodeRole::Worker) {
             true => {
                 let counted = meters.worker();

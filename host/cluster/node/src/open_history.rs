@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use aureole_store::{ArchivePlace, Cache, SharedArchive, SqliteArchive, open_archive};
 
-use crate::config::Config;
-use crate::history::History;
 use crate::node::StartError;
+use aureole_config::Config;
+use aureole_desk::history::History;
 
 /// Opens the archive that the configuration names. Beside PostgreSQL it opens an earlier file too,
 /// whose history may not have moved yet.
@@ -46,8 +46,8 @@ mod tests {
     use aureole_ledger::{ArchiveId, ArchiveMark, Outcome, TaskId};
 
     use super::*;
-    use crate::enrol::tests::SingleCoordinator;
-    use crate::history::UnusableArchive;
+    use crate::single::SingleCoordinator;
+    use aureole_desk::history::UnusableArchive;
 
     #[tokio::test]
     async fn only_the_archive_that_history_is_in_says_that_there_is_no_such_task() {

@@ -3,7 +3,7 @@
 pub use aureole_telemetry::{InstallError, Installed};
 use aureole_telemetry::{LogOptions, TraceOptions};
 
-use crate::config::{Config, LogFormat};
+use aureole_config::{Config, LogFormat};
 
 /// Why logging or tracing could not be set up.
 #[derive(Debug, thiserror::Error)]

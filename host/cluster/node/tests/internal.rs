@@ -11,7 +11,8 @@ use std::path::Path;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use aureole_node::{Config, Node, NodeRole};
+use aureole_config::{Config, NodeRole};
+use aureole_node::Node;
 use aureole_protocol::internal::v1::desk_client::DeskClient;
 use aureole_protocol::internal::v1::raft_client::RaftClient;
 use aureole_protocol::internal::v1::{RaftRequest, VerbCall};

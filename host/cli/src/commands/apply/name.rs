@@ -9,8 +9,8 @@ use std::time::Duration;
 use anyhow::ensure;
 use aureole_client::codes;
 use aureole_client::rest::{Naming, PluginSettingsRequest, PluginState, Sharing};
+use aureole_desk::ledger_naming;
 use aureole_ledger::{compare_defaults, compare_versions};
-use aureole_node::ledger_naming;
 
 use super::{Changes, Run, file::Plugin, found, impact, plugin::Version};
 use crate::commands::plugin::registry::left_behind;

@@ -39,7 +39,7 @@ impl Trial {
 
     /// Checks parameters, and the circuit that the plugin makes of them. Returns that circuit's digest.
     pub(super) async fn record(&self, run: &Run, params: &Value) -> anyhow::Result<Digest> {
-        aureole_node::canonical_params(params)?;
+        aureole_desk::canonical_params(params)?;
         self.schemas.check_params(params).map_err(failure)?;
         let made = self.host.recording(params.clone()).await.map_err(failure)?;
         let (field, k) = (made.circuit.circuit().field, made.circuit.shape().k);

@@ -1,9 +1,9 @@
 //! `aureole cluster authority`: the three steps that replace a cluster's authority.
 
 use anyhow::ensure;
+use aureole_authority::Succession;
 use aureole_ledger::Denylist;
-use aureole_node::Operator;
-use aureole_node::tls::Succession;
+use aureole_operator::Operator;
 use serde_json::json;
 
 use crate::arguments::{AuthorityStep, CoordinatorAccess};

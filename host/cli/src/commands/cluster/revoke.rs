@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::{Context as _, bail};
-use aureole_node::tls::{Identity, Name, Role, Token, read_certificates};
-use aureole_node::{CertificatesReport, Operator, RevokeTarget};
+use aureole_authority::{Identity, Name, Role, Token, read_certificates};
+use aureole_operator::{CertificatesReport, Operator, RevokeTarget};
 
 use crate::arguments::Revocable;
 use crate::context::Context;

@@ -11,7 +11,10 @@ use std::process::{ExitCode, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
-use aureole_node::{Config, Plan, init_cluster, mark_for_first_party, private};
+use aureole_config::Config;
+use aureole_node::mark_for_first_party;
+use aureole_operator::init::{Plan, init_cluster};
+use aureole_operator::private;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt as _, BufReader};

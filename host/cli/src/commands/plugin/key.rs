@@ -85,7 +85,7 @@ fn make(file: &Path) -> anyhow::Result<SigningKey> {
         .write_all(line.as_bytes())
         .and_then(|()| created.sync_all())
         .with_context(|| format!("could not write {shown}"))?;
-    aureole_node::private::keep_from_git(file);
+    aureole_operator::private::keep_from_git(file);
     Ok(SigningKey::from_bytes(&secret))
 }
 

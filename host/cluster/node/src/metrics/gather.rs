@@ -17,9 +17,10 @@ use tokio::sync::watch;
 
 use super::facts::{ArchiveFacts, Facts, JoinedWorker, LeaderFacts, MemberFacts, WorkerFacts};
 use super::sheet;
-use crate::certificates::OwnCertificates;
-use crate::history::History;
-use crate::{archivist, health};
+use aureole_desk::archivist;
+use aureole_desk::health;
+use aureole_desk::history::History;
+use aureole_operator::certificates::OwnCertificates;
 
 /// Most files of compiled code that are measured: a hundred plugins in ten versions each. Further
 /// files are not counted.

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::{BuiltIn, Mirror, RELEASE};
-use crate::config::Config;
+use aureole_config::Config;
 
 /// How long a failed download is not tried again, so that requests cannot flood the mirror.
 const RETRY_PAUSE: Duration = Duration::from_secs(10);
@@ -41,7 +41,7 @@ impl Downloads {
                 .midnight
                 .mirror
                 .clone()
-                .unwrap_or_else(Mirror::from_env)
+                .map_or_else(Mirror::from_env, |given| Mirror(given.0))
         };
         Self {
             mirror: (config.midnight.fetch == Some(true)).then(mirror),

@@ -5,7 +5,6 @@ use std::{env, fmt, io};
 
 use aureole_client::download;
 use aureole_telemetry::causes;
-use serde::{Deserialize, Serialize};
 use tokio::fs::File;
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, AsyncWriteExt as _};
 
@@ -13,8 +12,7 @@ use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, AsyncWriteExt as _};
 const CIRCUIT_BYTES_MAX: u64 = 1 << 20;
 
 /// A URL or a folder with the layout of Midnight's server.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(transparent)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Mirror(pub String);
 
 impl Mirror {

@@ -3,7 +3,7 @@
 use aureole_store::{Bucket, Depot, DepotError};
 
 use super::StartError;
-use crate::config::Config;
+use aureole_config::Config;
 
 /// The file in the data folder that says that the blobs have moved to an object store.
 const RECORD: &str = "blobs.moved";

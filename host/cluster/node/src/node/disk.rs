@@ -20,8 +20,8 @@ use tonic::service::Interceptor;
 use tonic::{Request, Status};
 
 use super::StartError;
-use crate::config::{Config, NodeRole};
-use crate::tls::Guard;
+use aureole_authority::Guard;
+use aureole_config::{Config, NodeRole};
 
 /// The folders below the data directory that operators may put on volumes of their own.
 const FOLDERS: [&str; 7] = [

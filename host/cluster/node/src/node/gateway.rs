@@ -15,10 +15,12 @@ use tokio_rustls::rustls::ServerConfig;
 use tokio_util::sync::CancellationToken;
 
 use super::{StartError, address_of, bind, midnight};
-use crate::config::{Config, NodeRole};
+use crate::descriptors;
+use crate::first_party;
+use crate::memory;
 use crate::rates::SharedLimiter;
-use crate::tls::ApiCertificate;
-use crate::{descriptors, first_party, memory};
+use aureole_authority::ApiCertificate;
+use aureole_config::{Config, NodeRole};
 
 /// The listeners of a gateway, before it serves them.
 pub(super) struct Listeners {

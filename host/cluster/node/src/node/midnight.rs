@@ -15,10 +15,10 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::StartError;
-use crate::config::{Config, Midnight};
 use crate::first_party::register_one;
-use crate::health::WORKERS;
 use crate::midnight::{BUILT_IN, ZKIR, downloads::Downloads, fallback::HttpFallback, has_ledger_8};
+use aureole_config::{Config, Midnight};
+use aureole_desk::health::WORKERS;
 
 /// The pause between two looks at a running download.
 const DOWNLOAD_LOOK: Duration = Duration::from_millis(200);

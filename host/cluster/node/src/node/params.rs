@@ -9,8 +9,8 @@ use aureole_worker_engine::{Provers, ProversConfig, cores};
 use tokio_util::sync::CancellationToken;
 
 use super::{StartError, provers_config};
-use crate::config::Config;
 use crate::first_party::Registration;
+use aureole_config::Config;
 
 /// The lowest allowed `limits.k_max`. Parameters for a smaller k take almost no time.
 const K_MIN: u32 = 4;

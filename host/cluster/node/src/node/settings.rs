@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use aureole_ledger::Digest;
 use aureole_receipts::VerifierKey;
 
-use crate::config::Config;
-use crate::secret::Secret;
+use aureole_config::Config;
+use aureole_desk::secret::Secret;
 
 /// Returns a digest of each setting, by the name that a refusal shows. Two builds compare the names
 /// that both know, so a value that changes its form needs a new name.

@@ -6,9 +6,9 @@ use aureole_telemetry::VerifyMeters;
 use aureole_worker_engine::{Provers, ProversConfig, cores};
 
 use super::{StartError, provers_config};
-use crate::config::{Config, NodeRole};
-use crate::desk::verdicts::Verifications;
-use crate::verifier::ChildVerifier;
+use aureole_config::{Config, NodeRole};
+use aureole_desk::verdicts::Verifications;
+use aureole_desk::verifier::ChildVerifier;
 
 /// A child gets the usual key cache divided by this. Callers rarely use many circuits, and rebuilding a verifying key
 /// takes about as long as a proof.

@@ -17,11 +17,11 @@ use tonic::transport::Channel;
 
 use super::coordinator::Member;
 use super::{StartError, cores, provers_config, sandboxes_config};
-use crate::config::Config;
-use crate::desk::check::Checker;
 use crate::link::Link;
 use crate::metrics::WorkerSource;
-use crate::tls::{Transport, write_public};
+use aureole_authority::{Transport, write_public};
+use aureole_config::Config;
+use aureole_desk::check::Checker;
 
 /// Placeholder address of the coordinator in this process, which is reached in memory.
 const IN_PROCESS: &str = "coordinator.internal:0";

@@ -7,7 +7,7 @@ use aureole_relay::BYTES_HEADER;
 use tonic::service::Interceptor;
 use tonic::{Request, Status};
 
-use crate::tls::Guard;
+use aureole_authority::Guard;
 
 /// The workers' guard, which also reads what an admitted worker says about its connections.
 #[derive(Clone)]
