@@ -1,12 +1,12 @@
-//! The public API: the documents of REST, the descriptors of gRPC, and the table of error codes.
+//! The public API: the documents of REST and the descriptors of gRPC.
 
 pub mod ceremony;
-pub mod codes;
 pub mod json;
 mod problem;
 pub mod rest;
 pub mod upload;
 
+pub use aureole_codes as codes;
 pub use problem::{DETAIL_MAX, MEDIA_TYPE, PATH_MAX, Problem};
 
 /// The descriptors of the files in `proto/aureole/v1/`.

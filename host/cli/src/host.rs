@@ -7,6 +7,7 @@
 
 use std::time::{Duration, Instant};
 
+use aureole_client::codes;
 use aureole_desk::Schema;
 use aureole_ir::{Annotations, CheckedCircuit, Circuit};
 use aureole_prover::{K_MAX, LARGE_KEY_CELLS, check_unused_rows, circuit_limits, key_cells};
@@ -15,7 +16,7 @@ use aureole_store::{Digest, Secret};
 use aureole_worker_engine::together::{self, BadInput};
 use aureole_worker_engine::{
     Pipeline, Prepared, Problem, Proved, ProvedInput, Sandboxes, Stage, Unsatisfied, clean_problem,
-    clean_problem_at,
+    clean_problem_at, library_problem,
 };
 use serde_json::Value;
 
@@ -97,7 +98,7 @@ impl Host {
     /// A look at the bytes, before the compiler sees them.
     pub(crate) fn scan(&self) -> Answer<ScanReport> {
         aureole_runtime::scan(&self.bytes, &aureole_runtime::Limits::default())
-            .map_err(|error| clean_problem(error.code(), &error))
+            .map_err(|error| library_problem(error.code(), &error, None))
     }
 
     /// WebAssembly to machine code.
@@ -166,7 +167,8 @@ impl Host {
         let sandboxes = self.sandboxes(recording);
         let names = sandboxes.annotate(&self.component, &params);
         let names = names.await.map_err(refused)?.value;
-        Annotations::decode(&names).map_err(|error| clean_problem("plugin.output_malformed", error))
+        Annotations::decode(&names)
+            .map_err(|error| clean_problem(codes::plugin::OUTPUT_MALFORMED, error))
     }
 
     /// The author's name for each pair of advice column and row, or an empty one.
@@ -180,14 +182,14 @@ impl Host {
         let names = sandboxes.cell_names(&self.component, &params, cells);
         let names = names.await.map_err(refused)?.value;
         serde_json::from_slice(&names)
-            .map_err(|error| clean_problem("plugin.output_malformed", error))
+            .map_err(|error| clean_problem(codes::plugin::OUTPUT_MALFORMED, error))
     }
 
     /// The rules that every circuit keeps.
     fn check_circuit(&self, bytes: &[u8]) -> Answer<CheckedCircuit> {
         let limits = circuit_limits(self.k_max);
         let circuit = Circuit::decode(bytes)
-            .map_err(|error| clean_problem("plugin.output_malformed", error))?;
+            .map_err(|error| clean_problem(codes::plugin::OUTPUT_MALFORMED, error))?;
         let raised = (self.k_max.saturating_add(1)..=K_MAX).contains(&circuit.k);
         circuit.check(&limits).map_err(|refusal| {
             let hint = if raised {
@@ -196,7 +198,7 @@ impl Host {
             } else {
                 ""
             };
-            clean_problem(refusal.code, format!("{refusal}{hint}"))
+            library_problem(refusal.code, format!("{refusal}{hint}"), None)
         })
     }
 
@@ -210,7 +212,7 @@ impl Host {
                 .iter()
                 .map(ToString::to_string)
                 .collect();
-            clean_problem("lint.never_satisfied", failures.join("; "))
+            library_problem("lint.never_satisfied", failures.join("; "), None)
         })
     }
 
@@ -230,7 +232,7 @@ impl Host {
             .layout_difference(&self.component, &params, &secret(input))
             .await
         {
-            Ok(it) if !it.value.is_empty() => Err(Problem::new(
+            Ok(it) if !it.value.is_empty() => Err(Problem::named(
                 LAYOUTS_DIFFER,
                 String::from_utf8_lossy(&it.value),
             )),
@@ -335,7 +337,7 @@ impl Host {
             }
         }
         Err(Problem::new(
-            "proof.invalid",
+            codes::proof::INVALID,
             "the proof that was made does not verify",
         ))
     }
@@ -349,7 +351,7 @@ impl Schemas {
         let compile = |name: &str, schema: &Value| {
             Schema::compile(schema).map_err(|reason| {
                 clean_problem(
-                    "plugin.description",
+                    codes::plugin::DESCRIPTION,
                     format!("the plugin's {name}: {reason}"),
                 )
             })
@@ -365,7 +367,7 @@ impl Schemas {
         check(
             &self.params,
             &aureole_client::ceremony::for_plugin(params),
-            "params.schema",
+            codes::circuit::PARAMS_SCHEMA,
         )
     }
 
@@ -373,12 +375,14 @@ impl Schemas {
     pub(crate) fn check_input(&self, input: &Value) -> Answer<Value> {
         let mut input = input.clone();
         let admitted = self.input.admit(&mut input);
-        admitted.map_err(|it| clean_problem_at("input.schema", &it.message, Some(&it.path)))?;
+        admitted.map_err(|it| {
+            clean_problem_at(codes::witness::INPUT_SCHEMA, &it.message, Some(&it.path))
+        })?;
         Ok(input)
     }
 }
 
-fn check(schema: &Schema, document: &Value, code: &str) -> Answer<()> {
+fn check(schema: &Schema, document: &Value, code: codes::Code) -> Answer<()> {
     schema
         .check(document)
         .map_err(|mismatch| clean_problem_at(code, &mismatch.message, Some(&mismatch.path)))
@@ -390,14 +394,14 @@ pub(crate) fn nondeterministic(what: &str) -> Problem {
         "two calls with the same arguments gave different {what}; a plugin's results must depend \
          only on its arguments"
     );
-    Problem::new("plugin.nondeterministic", detail)
+    Problem::new(codes::plugin::NONDETERMINISTIC, detail)
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "it is handed to map_err")]
 pub(crate) fn refused(error: aureole_worker_engine::Error) -> Problem {
     match error.needed_memory() {
         // There is no larger worker to wait for.
-        Some(_) => clean_problem("limits.cost", &error),
+        Some(_) => clean_problem(codes::circuit::COST, &error),
         None => error.to_problem().0,
     }
 }
@@ -412,7 +416,7 @@ pub(crate) fn failure(problem: Problem) -> anyhow::Error {
     let Problem {
         code, detail, path, ..
     } = problem;
-    if aureole_client::codes::find(&code).is_none() {
+    if codes::find(&code).is_none() {
         return anyhow::anyhow!("{code}: {detail}");
     }
     let problem = aureole_client::Problem::named(&code, detail);
@@ -431,5 +435,5 @@ pub(crate) fn check_contract(code_bytes: u64, code_bytes_max: u64) -> Answer<()>
         "the contract for this circuit would have about {code_bytes} bytes of code, and Ethereum \
          takes at most {code_bytes_max}: give the circuit fewer columns, lookups or constraints"
     );
-    Err(Problem::new("contract.size", detail))
+    Err(Problem::named("contract.size", detail))
 }

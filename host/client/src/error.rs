@@ -140,6 +140,11 @@ impl Error {
         }
     }
 
+    /// Whether this is a refusal with this code.
+    pub fn is(&self, code: aureole_api::codes::Code) -> bool {
+        self.problem().is_some_and(|problem| problem.is(code))
+    }
+
     /// The stable code of a refusal, such as `task.unknown`.
     pub fn code(&self) -> Option<&str> {
         self.problem().map(Problem::code)

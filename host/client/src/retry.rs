@@ -109,7 +109,7 @@ impl RetryState {
     /// Returns the pause before the next try after an error; `None` if the call is not retried.
     pub(crate) fn after(&mut self, error: &Error) -> Option<Duration> {
         // Such a node has not begun to carry the call out, so any call may be repeated.
-        let is_starting = error.code() == Some(aureole_api::codes::node::STARTING.code);
+        let is_starting = error.is(aureole_api::codes::node::STARTING);
         let wait = error.retry_after().unwrap_or(START_PAUSE);
         if is_starting && self.begun.elapsed().saturating_add(wait) < self.start_wait {
             return Some(wait);

@@ -380,7 +380,7 @@ async fn of_a_thousand_corrupted_proofs_none_is_served_and_each_liar_is_quaranti
             let (made, what) = scene.corrupted(number);
             let refused = liar.complete(&scene.depot, attempt, &made).await?;
             let refused = refused.with_context(|| format!("{what} was accepted"))?;
-            ensure!(refused.code == codes::PROOF_INVALID, "{what}: {refused:?}");
+            ensure!(refused.code == codes::proof::INVALID, "{what}: {refused:?}");
             ensure!(scene.phase(task) == Some(TaskPhase::Queued), "{what}");
             scene
                 .apply(Command::from(CancelTask {
@@ -410,7 +410,7 @@ async fn of_a_thousand_corrupted_proofs_none_is_served_and_each_liar_is_quaranti
     let attempt = honest.lease(task).await?;
     let refused = honest.complete(&scene.depot, attempt, &good).await?;
     let refused = refused.context("a replay was accepted")?;
-    ensure!(refused.code == codes::PROOF_INVALID, "{refused:?}");
+    ensure!(refused.code == codes::proof::INVALID, "{refused:?}");
     scene.coordinator.shutdown().await;
     Ok(())
 }

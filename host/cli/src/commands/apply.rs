@@ -149,9 +149,12 @@ async fn install<'a>(run: &Run, entry: &'a file::Plugin, earlier: &[Version<'_>]
 }
 
 /// Turns the refusal with this code into `None`.
-fn found<T>(answer: Result<T, Error>, unknown: &str) -> anyhow::Result<Option<T>> {
+fn found<T>(
+    answer: Result<T, Error>,
+    unknown: aureole_client::codes::Code,
+) -> anyhow::Result<Option<T>> {
     match answer {
-        Err(error) if error.code() == Some(unknown) => Ok(None),
+        Err(error) if error.is(unknown) => Ok(None),
         other => Ok(Some(other?)),
     }
 }

@@ -198,7 +198,7 @@ impl Applied {
             log.append(appended.index, appended.leaf.clone());
         }
         if let Outcome::Refused(refusal) = &outcome {
-            tracing::debug!(command = command.name(), code = refusal.code(), %refusal, "refused");
+            tracing::debug!(command = command.name(), code = refusal.code().code, %refusal, "refused");
         }
         outcome
     }

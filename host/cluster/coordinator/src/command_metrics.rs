@@ -126,7 +126,7 @@ mod tests {
             task: TASK,
             attempt: 1,
             worker: WorkerId::new("w").unwrap(),
-            problem: Problem::new(codes::PROOF_INVALID, "the words stay here"),
+            problem: Problem::new(codes::proof::INVALID, "the words stay here"),
             retryable: true,
             now: 1,
             processor_ms: None,

@@ -52,7 +52,7 @@ impl Inner {
                 }
                 let detail = format!("worker {worker} disconnected before it received the task");
                 Undeliverable {
-                    problem: Problem::new(codes::HANDED_BACK, detail),
+                    problem: Problem::new(codes::task::HANDED_BACK, detail),
                     retryable: true,
                 }
             }
@@ -201,7 +201,7 @@ impl Inner {
             Ok(Some(key)) => Ok(key.to_vec()),
             Ok(None) => Err(Undeliverable {
                 problem: Problem::new(
-                    "task.input_lost",
+                    codes::task::INPUT_LOST,
                     "the key of the task's encrypted input is lost; submit the task again",
                 ),
                 retryable: false,
@@ -266,7 +266,7 @@ fn unreadable(reason: &str) -> Undeliverable {
     tracing::error!(reason, "the key of an input could not be read");
     let detail = "the key of the task's encrypted input could not be read; see the node's log";
     Undeliverable {
-        problem: Problem::new("node.input_key", detail),
+        problem: Problem::new(codes::node::INPUT_KEY, detail),
         retryable: true,
     }
 }

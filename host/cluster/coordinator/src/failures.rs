@@ -10,23 +10,21 @@
 
 use std::collections::BTreeSet;
 
+use aureole_ledger::codes;
 use aureole_ledger::{Attempt, AttemptRef, Millis, TaskId, WorkerHealth, WorkerId};
 
 use crate::inner::Inner;
 use crate::limits::{FAILED_TASKS_MAX, SET_ASIDE_FIRST_MS, SET_ASIDE_MAX_MS};
 
-/// The code with which a worker blames itself.
-const WORKER_FAILED: &str = "task.worker_failed";
-
 /// Failures that are the worker's fault if the task succeeds elsewhere.
-const SUSPICIOUS: [&str; 7] = [
-    "task.prover_crashed",
-    "task.sandbox_crashed",
-    "task.timeout",
-    "task.result_missing",
-    "circuit.key_mismatch",
-    "node.storage",
-    "node.disk_full",
+const SUSPICIOUS: [codes::Code; 7] = [
+    codes::task::PROVER_CRASHED,
+    codes::task::SANDBOX_CRASHED,
+    codes::task::TIMEOUT,
+    codes::task::RESULT_MISSING,
+    codes::circuit::KEY_MISMATCH,
+    codes::node::STORAGE,
+    codes::node::DISK_FULL,
 ];
 
 /// A worker's failures since its last success.
@@ -94,7 +92,7 @@ impl Inner {
             return;
         };
         let set_aside = self.hub.failures(&failed.worker, |it| it.set_aside());
-        if code(failed) == WORKER_FAILED || set_aside.flatten().is_some() {
+        if code(failed) == codes::task::WORKER_FAILED || set_aside.flatten().is_some() {
             self.blame(task, failed);
         }
     }
@@ -113,7 +111,7 @@ impl Inner {
 
     /// Blames a worker whose attempt made no progress, after another worker has completed the task.
     pub(crate) fn count_stall(&self, worker: &WorkerId, task: TaskId, now: Millis) {
-        self.count(worker, task, aureole_api::codes::task::TIMEOUT.code, now);
+        self.count(worker, task, codes::task::TIMEOUT.code, now);
     }
 
     pub(crate) fn forget_failures(&self, worker: &WorkerId) {
@@ -124,7 +122,9 @@ impl Inner {
 
     /// Returns a task's attempts that ended as attempts on a broken worker do.
     fn failed_attempts(&self, task: &TaskId) -> Vec<Attempt> {
-        let counts = |it: &&Attempt| code(it) == WORKER_FAILED || SUSPICIOUS.contains(&code(it));
+        let counts = |it: &&Attempt| {
+            code(it) == codes::task::WORKER_FAILED || codes::is_among(code(it), &SUSPICIOUS)
+        };
         // While the leader's storage failed too, the fault was not the worker's.
         let failed_at = self.parts.upkeep().and_then(|upkeep| upkeep.fault_seen_at);
         let is_excused = |it: &Attempt| it.outage().is_some() && failed_at >= Some(it.leased_at);

@@ -246,7 +246,7 @@ impl Inner {
         };
         match self.propose(command).await {
             Ok(Outcome::Refused(refusal)) => {
-                tracing::debug!(code = refusal.code(), %refusal, "a planned command came too late");
+                tracing::debug!(code = refusal.code().code, %refusal, "a planned command came too late");
                 false
             }
             Ok(_) => true,

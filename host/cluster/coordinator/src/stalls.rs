@@ -201,7 +201,7 @@ impl Round<'_> {
             task: task.id,
             attempt: lease.attempt,
             worker: lease.worker.clone(),
-            problem: Problem::new(TIMEOUT.code, detail),
+            problem: Problem::new(TIMEOUT, detail),
             needed_bytes: 0,
             now: self.now,
         }))

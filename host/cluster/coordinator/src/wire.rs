@@ -205,7 +205,7 @@ pub(crate) fn problem(problem: Option<v1::Problem>) -> Result<Problem, WireError
     if problem.code.is_empty() {
         return Err(wrong("problem.code", "it is empty"));
     }
-    let mut made = Problem::new(problem.code, problem.detail);
+    let mut made = Problem::named(problem.code, problem.detail);
     if let Some(path) = problem.path {
         made = made.at(path);
     }
@@ -216,7 +216,7 @@ pub(crate) fn problem(problem: Option<v1::Problem>) -> Result<Problem, WireError
 }
 
 pub(crate) fn is_handed_back(problem: &Problem) -> bool {
-    problem.code == codes::HANDED_BACK
+    problem.code == codes::task::HANDED_BACK
 }
 
 pub(crate) fn refused(refusal: &Refusal) -> v1::CompleteReply {

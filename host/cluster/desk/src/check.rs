@@ -206,7 +206,7 @@ impl Handle<CheckInput> for Desk {
             }
             Ok(Err(unsatisfied)) => Ok(report(&unsatisfied)),
             Err(aureole_worker_engine::Error::Refused(problem))
-                if problem.code == "witness.unsatisfied" =>
+                if problem.code == codes::witness::UNSATISFIED =>
             {
                 Ok(rest::CheckReport::of_accumulator(problem.detail))
             }

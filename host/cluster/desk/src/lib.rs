@@ -253,7 +253,7 @@ impl Desk {
     /// Converts a failed write into a problem. If the disk is full, it also tells the coordinator.
     fn not_stored(&self, error: &(dyn Error + 'static), what: &str) -> Problem {
         let problem = storage(error, what);
-        if problem.code() == codes::node::DISK_FULL.code {
+        if problem.is(codes::node::DISK_FULL) {
             self.coordinator.note_disk_full();
         }
         problem
@@ -306,9 +306,9 @@ fn refused(refusal: &Refusal) -> Problem {
         }
         Refusal::Quota { retry_ms, .. } => {
             let seconds = u32::try_from(retry_ms.div_ceil(1000)).unwrap_or(u32::MAX);
-            Problem::named(refusal.code(), refusal.to_string()).retry_after(seconds.max(1))
+            Problem::new(refusal.code(), refusal.to_string()).retry_after(seconds.max(1))
         }
-        _ => Problem::named(refusal.code(), refusal.to_string()),
+        _ => Problem::new(refusal.code(), refusal.to_string()),
     }
 }
 
@@ -325,7 +325,7 @@ fn api_problem(problem: &aureole_ledger::Problem) -> Problem {
 /// The detail of a missed deadline with a date in place of milliseconds. The ledger's text cannot
 /// change, because members of different versions must store the same state.
 fn with_date(problem: &aureole_ledger::Problem) -> Option<String> {
-    if problem.code != aureole_ledger::codes::DEADLINE {
+    if problem.code != codes::task::DEADLINE {
         return None;
     }
     let (text, millis) = problem.detail.strip_suffix(" ms")?.rsplit_once(' ')?;
@@ -349,10 +349,10 @@ fn storage(error: &(dyn Error + 'static), what: &str) -> Problem {
     let of_archive = error
         .downcast_ref()
         .filter(|error| ArchiveError::is_outage(error));
-    let of_archive = of_archive.map(|_| codes::node::ARCHIVE.code);
+    let of_archive = of_archive.map(|_| codes::node::ARCHIVE);
     let of_keys = || error.downcast_ref().map(KeysError::code);
     match of_depot.or(of_archive).or_else(of_keys) {
-        Some(code) => Problem::named(code, what),
+        Some(code) => Problem::new(code, what),
         None => Problem::new(codes::node::STORAGE, what),
     }
 }
@@ -380,10 +380,10 @@ mod tests {
         let detail = "the task was still queued when its deadline passed at 1769860800000 ms";
         let shown = |code| api_problem(&aureole_ledger::Problem::new(code, detail));
         assert_eq!(
-            shown(aureole_ledger::codes::DEADLINE).detail(),
+            shown(codes::task::DEADLINE).detail(),
             "the task was still queued when its deadline passed at 2026-01-31T12:00:00.000Z"
         );
-        assert_eq!(shown(codes::plugin::TRAP.code).detail(), detail);
+        assert_eq!(shown(codes::plugin::TRAP).detail(), detail);
     }
 
     #[test]

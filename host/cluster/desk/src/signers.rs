@@ -92,7 +92,7 @@ impl Signers {
             let detail = format!(
                 "its signer {signer} is not among the trusted signers; upload it with a trusted signature, or retire it"
             );
-            let code = codes::plugin::SIGNER_UNTRUSTED.code;
+            let code = codes::plugin::SIGNER_UNTRUSTED;
             judged.state = PluginState::Rejected(aureole_ledger::Problem::new(code, detail));
         }
         judged

@@ -4,6 +4,8 @@ use std::fmt;
 use std::io;
 use std::time::Duration;
 
+use aureole_ledger::codes;
+
 use crate::activity::Hang;
 use crate::child::Kind;
 use crate::limits::SEEN_LINE_CHARS;
@@ -174,34 +176,38 @@ impl Error {
     pub fn to_problem(&self) -> (Problem, bool) {
         match self {
             Self::Refused(problem) => (problem.clone(), false),
-            Self::CpuTime { .. } => (clean_problem("plugin.compile_timeout", self), false),
+            Self::CpuTime { .. } => (clean_problem(codes::plugin::COMPILE_TIMEOUT, self), false),
             // A compiler or plugin that uses up its processor time gets another error. So a timeout
             // means that the machine gave the work too little processor time.
-            Self::Timeout { .. } => (clean_problem("task.timeout", self), true),
+            Self::Timeout { .. } => (clean_problem(codes::task::TIMEOUT, self), true),
             // No task can cause a hang, so neither code is a strike.
             Self::Hung {
                 hang: Hang::Stopped,
                 ..
-            } => (clean_problem("task.handed_back", self), true),
-            Self::Hung { .. } | Self::DiskHangs => (clean_problem("node.storage", self), true),
+            } => (clean_problem(codes::task::HANDED_BACK, self), true),
+            Self::Hung { .. } | Self::DiskHangs => {
+                (clean_problem(codes::node::STORAGE, self), true)
+            }
             Self::OutOfMemory {
                 kind: Kind::Compile,
                 ..
-            } => (clean_problem("plugin.too_complex", self), false),
+            } => (clean_problem(codes::plugin::TOO_COMPLEX, self), false),
             Self::OutOfMemory { .. } | Self::Crashed { .. } => {
                 let code = match self.is_of_prover() {
-                    true => "task.prover_crashed",
-                    false => "task.sandbox_crashed",
+                    true => codes::task::PROVER_CRASHED,
+                    false => codes::task::SANDBOX_CRASHED,
                 };
                 (clean_problem(code, self), true)
             }
-            Self::TooLarge { .. } => (clean_problem("limits.cost", self), false),
-            Self::TooSmall { .. } => (clean_problem("task.worker_too_small", self), true),
+            Self::TooLarge { .. } => (clean_problem(codes::circuit::COST, self), false),
+            Self::TooSmall { .. } => (clean_problem(codes::task::WORKER_TOO_SMALL, self), true),
             Self::Ceremony(error) if error.kind() == io::ErrorKind::StorageFull => {
-                (clean_problem("node.disk_full", self), true)
+                (clean_problem(codes::node::DISK_FULL, self), true)
             }
             // A task would wait for ever if a lost blob counted as an outage.
-            Self::Depot(error) if error.is_lost() => (clean_problem("node.data_lost", error), true),
+            Self::Depot(error) if error.is_lost() => {
+                (clean_problem(codes::node::DATA_LOST, error), true)
+            }
             Self::Depot(error) if error.is_outage() => (clean_problem(error.code(), self), true),
             // The remaining errors are this node's own. Its log has the details.
             Self::Spawn { .. }
@@ -212,8 +218,10 @@ impl Error {
             | Self::Thread(_)
             | Self::Depot(_)
             | Self::Ceremony(_)
-            | Self::CodeCache(_) => (clean_problem("task.worker_failed", self), true),
-            Self::Stopped | Self::CannotStart(_) => (clean_problem("task.handed_back", self), true),
+            | Self::CodeCache(_) => (clean_problem(codes::task::WORKER_FAILED, self), true),
+            Self::Stopped | Self::CannotStart(_) => {
+                (clean_problem(codes::task::HANDED_BACK, self), true)
+            }
         }
     }
 

@@ -44,7 +44,7 @@ pub use limits::{HANG_TIMEOUT, VERIFY_BATCH_MAX};
 pub use message::{CircuitLimits, Prepared, Setup, Size, Stage};
 pub use phase::SecondPhase;
 pub use pipeline::{Pipeline, ProvedInput};
-pub use problem::{Problem, clean_problem, clean_problem_at};
+pub use problem::{Problem, clean_problem, clean_problem_at, library_problem};
 pub use process::{ChildCommand, quietly};
 pub use provers::{FileGroup, Proved, Provers, ProversConfig, Session, SharedFiles, Verdicts};
 pub use sandboxes::{Sandboxes, SandboxesConfig, SecondRun, Timed};

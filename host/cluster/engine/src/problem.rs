@@ -3,25 +3,28 @@
 use std::fmt;
 
 pub use aureole_ledger::Problem;
+use aureole_ledger::codes::Code;
 
 use crate::limits::DETAIL_BYTES_MAX;
 
 /// Makes a problem whose detail is safe for a log line and a terminal.
 #[must_use]
-pub fn clean_problem(code: impl Into<String>, detail: impl fmt::Display) -> Problem {
-    Problem::new(code, clean(&detail.to_string(), DETAIL_BYTES_MAX))
+pub fn clean_problem(code: Code, detail: impl fmt::Display) -> Problem {
+    library_problem(code.code, detail, None)
 }
 
 /// Like [`clean_problem`], with the path in the input or the parameters, if it is known.
 #[must_use]
-pub fn clean_problem_at(
-    code: impl Into<String>,
-    detail: impl fmt::Display,
-    path: Option<&str>,
-) -> Problem {
+pub fn clean_problem_at(code: Code, detail: impl fmt::Display, path: Option<&str>) -> Problem {
+    library_problem(code.code, detail, path)
+}
+
+/// Like [`clean_problem_at`], for the prover and the sandbox, which give their codes as text.
+#[must_use]
+pub fn library_problem(code: &str, detail: impl fmt::Display, path: Option<&str>) -> Problem {
     Problem {
         path: path.map(|path| clean(path, DETAIL_BYTES_MAX)),
-        ..clean_problem(code, detail)
+        ..Problem::named(code, clean(&detail.to_string(), DETAIL_BYTES_MAX))
     }
 }
 
@@ -44,6 +47,8 @@ pub(crate) fn clean(text: &str, bytes_max: usize) -> String {
 
 #[cfg(test)]
 mod tests {
+    use aureole_ledger::codes;
+
     use super::*;
 
     #[test]
@@ -54,7 +59,7 @@ mod tests {
 
     #[test]
     fn a_problem_shows_its_code_first() {
-        let problem = clean_problem_at("witness.unsatisfied", "row\t3", Some("/leaves/1"));
+        let problem = clean_problem_at(codes::witness::UNSATISFIED, "row\t3", Some("/leaves/1"));
         assert_eq!(problem.to_string(), "witness.unsatisfied: row 3");
         assert_eq!(problem.path.as_deref(), Some("/leaves/1"));
     }

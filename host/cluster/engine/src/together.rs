@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use aureole_api::rest::TOGETHER_INPUTS_MAX;
 use aureole_ir::PublicInput;
+use aureole_ledger::codes;
 use aureole_store::Secret;
 use serde_json::Value;
 use tracing::{Instrument as _, Span};
@@ -17,7 +18,7 @@ use tracing::{Instrument as _, Span};
 use crate::error::Error;
 use crate::message::Stage;
 use crate::pipeline::{Pipeline, ProvedInput};
-use crate::problem::{Problem, clean_problem_at};
+use crate::problem::{Problem, library_problem};
 use crate::provers::Session;
 use crate::sandboxes::Timed;
 use crate::spans;
@@ -75,7 +76,7 @@ fn of_input(index: usize, problem: Problem) -> Problem {
     let path = format!("/inputs/{index}{}", problem.path.unwrap_or_default());
     Problem {
         report: problem.report,
-        ..clean_problem_at(problem.code, problem.detail, Some(&path))
+        ..library_problem(&problem.code, problem.detail, Some(&path))
     }
 }
 
@@ -146,9 +147,8 @@ impl Pipeline<'_> {
             }
             Ok(Err(unsatisfied)) => Error::Refused(unsatisfied.to_problem()),
             Err(Error::Refused(problem))
-                if ["witness.", "public_inputs."]
-                    .iter()
-                    .any(|family| problem.code.starts_with(family)) =>
+                if codes::Family::WITNESS.has(&problem.code)
+                    || codes::Family::PUBLIC_INPUTS.has(&problem.code) =>
             {
                 Error::Refused(problem)
             }

@@ -4,7 +4,7 @@
 use serde::Serialize;
 
 use crate::limits::REPORT_BYTES_MAX;
-use crate::problem::{Problem, clean_problem};
+use crate::problem::{Problem, library_problem};
 
 /// The result of a failed witness check: which gates, lookups and copies do not hold, and where.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +22,7 @@ impl Unsatisfied {
     /// A one-sentence problem for the task's owner. It never contains a cell's value.
     #[must_use]
     pub fn to_problem(&self) -> Problem {
-        clean_problem(self.code(), self.0.detail())
+        library_problem(self.code(), self.0.detail(), None)
     }
 
     /// The report that is kept with a failed task, as JSON: names and places, never a value, and

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::codes;
 use crate::{CircuitId, Problem, State, TaskKind};
 
 /// The most that one proof of a tenant may take. Without a figure, only the workers' memory limits it.
@@ -39,7 +40,7 @@ impl Ceiling {
                 let detail = format!(
                     "a proof of circuit {circuit} takes about {needed} {unit}, the tenant's limit is {limit}"
                 );
-                return Err(Problem::new("limits.cost", detail));
+                return Err(Problem::new(codes::circuit::COST, detail));
             }
         }
         Ok(())

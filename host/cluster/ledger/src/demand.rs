@@ -8,6 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::codes::{Code, Family};
 use crate::limits::{CEREMONY_WAIT_MS, REFUSED_PROOF_WAIT_MS};
 use crate::{
     Attempt, Digest, MemoryNeed, Millis, ProvingSpeed, State, TaskKind, TaskRecord, WorkerGpu,
@@ -22,25 +23,25 @@ const GPU_BACKENDS: &str = "halo2-kzg";
 
 /// Refusals that depend on a worker's build or configuration. A proof's circuit was accepted
 /// before, so these never blame a proof.
-const WORKER_REFUSALS: [&str; 4] = [
-    codes::BACKEND,
-    codes::K,
-    codes::CEREMONY_MISSING,
-    "plugin.world_mismatch",
+const WORKER_REFUSALS: [Code; 4] = [
+    codes::circuit::BACKEND,
+    codes::ir::K,
+    codes::circuit::CEREMONY_MISSING,
+    codes::plugin::WORLD_MISMATCH,
 ];
 
 /// The groups of codes with which a worker refuses a plugin or a circuit. A newer version may
 /// accept both.
-const REFUSAL_GROUPS: [&str; 4] = ["plugin.", "circuit.", "ir.", "limits."];
+const REFUSAL_GROUPS: [Family; 4] = [Family::PLUGIN, Family::CIRCUIT, Family::IR, Family::LIMITS];
 
 /// Ends of an attempt that are no reason to avoid its worker.
-const BLAMELESS: [&str; 6] = [
-    codes::HANDED_BACK,
-    codes::WORKER_RESTARTED,
-    codes::NODE_RESTARTED,
-    codes::SUPERSEDED,
-    "node.input_key",
-    "node.verifier_failed",
+const BLAMELESS: [Code; 6] = [
+    codes::task::HANDED_BACK,
+    codes::task::WORKER_RESTARTED,
+    codes::task::NODE_RESTARTED,
+    codes::task::SUPERSEDED,
+    codes::node::INPUT_KEY,
+    codes::node::VERIFIER_FAILED,
 ];
 
 /// The backend of each plugin, by component. The leader reads it from the plugin's description.
@@ -95,7 +96,7 @@ pub fn is_workers_refusal(
     workers: &[WorkerView],
     backends: &PluginBackends,
 ) -> bool {
-    if matches!(task.kind, TaskKind::Prove { .. }) && WORKER_REFUSALS.contains(&code) {
+    if matches!(task.kind, TaskKind::Prove { .. }) && codes::is_among(code, &WORKER_REFUSALS) {
         return true;
     }
     if !is_refusal(code) || !workers.iter().any(|view| view.id == *worker) {
@@ -124,7 +125,7 @@ pub fn has_second_worker(
     let mut demand = Demand::of_kind(state, &task.kind, state.need_of(task), backends);
     let mut refusals = failed_attempts(task);
     demand.admit_second(state, task, worker, workers);
-    refusals.retain(|it| it.worker != worker && it.code != codes::CEREMONY_MISSING);
+    refusals.retain(|it| it.worker != worker && it.code != codes::circuit::CEREMONY_MISSING);
     demand.able(state, workers).iter().any(|view| {
         view.id != *worker && view.takes_tasks() && outdoes_refusers(view, &refusals, workers)
     })
@@ -171,7 +172,7 @@ impl<'a> Demand<'a> {
         };
         if let Some(first) = failed_attempts
             .iter()
-            .rfind(|it| it.code == codes::KEY_UNCONFIRMED)
+            .rfind(|it| it.code == codes::task::KEY_UNCONFIRMED)
         {
             demand.admit_second(state, task, first.worker, workers);
         }
@@ -188,7 +189,7 @@ impl<'a> Demand<'a> {
         left.retain(|view| view.takes_tasks());
         prefer(&mut left, |view| view.health == WorkerHealth::Healthy);
         if failed_attempts.len() == 1
-            && last.code == codes::WORKER_TOO_SMALL
+            && last.code == codes::task::WORKER_TOO_SMALL
             && !matches!(task.kind, TaskKind::Prove { .. })
         {
             // If it is large enough, too little was set aside, and it has kept the recorded circuit.
@@ -215,7 +216,9 @@ impl<'a> Demand<'a> {
     ) {
         let mut newest_first = task.attempts.iter().rev();
         let last = newest_first.find_map(|it| Some((&it.worker, it.problem.as_ref()?)));
-        if last.is_some_and(|(worker, it)| worker != first && it.code == codes::WORKER_TOO_SMALL) {
+        if last
+            .is_some_and(|(worker, it)| worker != first && it.code == codes::task::WORKER_TOO_SMALL)
+        {
             return;
         }
         let reported = std::mem::take(&mut self.memory.least);
@@ -296,12 +299,12 @@ impl FailedAttempt<'_> {
         match kind {
             TaskKind::Prove { .. } => {
                 view.id == *self.worker
-                    && WORKER_REFUSALS.contains(&self.code)
+                    && codes::is_among(self.code, &WORKER_REFUSALS)
                     && age < REFUSED_PROOF_WAIT_MS
             }
             // All workers get their parameters from the leader.
             TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. } => {
-                self.code == codes::CEREMONY_MISSING && age < CEREMONY_WAIT_MS
+                self.code == codes::circuit::CEREMONY_MISSING && age < CEREMONY_WAIT_MS
             }
         }
     }
@@ -313,7 +316,7 @@ impl Attempt {
     /// Says whether the attempt failed in a way that its worker may have caused.
     pub fn may_be_workers_fault(&self) -> bool {
         let problem = self.problem.as_ref();
-        problem.is_some_and(|problem| !BLAMELESS.contains(&problem.code.as_str()))
+        problem.is_some_and(|problem| !codes::is_among(&problem.code, &BLAMELESS))
     }
 }
 
@@ -345,7 +348,7 @@ fn failed_attempts(task: &TaskRecord) -> Vec<FailedAttempt<'_>> {
 }
 
 fn is_refusal(code: &str) -> bool {
-    WORKER_REFUSALS.contains(&code) || REFUSAL_GROUPS.iter().any(|group| code.starts_with(group))
+    codes::is_among(code, &WORKER_REFUSALS) || REFUSAL_GROUPS.iter().any(|group| group.has(code))
 }
 
 /// Keeps only the preferred workers, if there are any.
@@ -369,11 +372,9 @@ fn outdoes_refusers(
 }
 
 fn outdoes(view: &WorkerView, refuser: &WorkerView, code: &str) -> bool {
-    let has_more = match code {
-        codes::BACKEND => !view.backends.is_subset(&refuser.backends),
-        codes::K => view.k_max > refuser.k_max || (view.k_max == 0 && refuser.k_max != 0),
-        _ => false,
-    };
+    let takes_larger_k = view.k_max > refuser.k_max || (view.k_max == 0 && refuser.k_max != 0);
+    let has_more = (code == codes::circuit::BACKEND && !view.backends.is_subset(&refuser.backends))
+        || (code == codes::ir::K && takes_larger_k);
     has_more || release(&view.version) > release(&refuser.version)
 }
 

@@ -207,7 +207,7 @@ pub fn admit(
                 "a proof of circuit {circuit} takes about {needed} bytes of memory, the largest \
                  worker has {largest}: start a larger worker, or make the circuit smaller"
             );
-            Err(Problem::new(codes::TOO_LARGE, detail))
+            Err(Problem::new(codes::task::TOO_LARGE_FOR_WORKERS, detail))
         }
         None => Ok(()),
     }

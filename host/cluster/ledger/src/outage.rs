@@ -1,6 +1,7 @@
 //! Failures of the cluster's own storage. They say nothing about a task, so the task waits for the
 //! repair, until its deadline.
 
+use crate::codes;
 use crate::{Attempt, Problem};
 
 /// The part of the storage that failed an attempt.
@@ -24,13 +25,14 @@ impl Outage {
 
     /// Recognises an outage. Commands depend on this list, so a change needs a new level.
     pub fn of(problem: &Problem) -> Option<Self> {
-        match problem.code.as_str() {
-            "node.storage" => Some(Self::Storage),
-            "node.disk_full" => Some(Self::DiskFull),
-            "node.no_majority" => Some(Self::NoMajority),
-            "node.input_key" => Some(Self::Vault),
-            _ => None,
-        }
+        let outages = [
+            (codes::node::STORAGE, Self::Storage),
+            (codes::node::DISK_FULL, Self::DiskFull),
+            (codes::node::NO_MAJORITY, Self::NoMajority),
+            (codes::node::INPUT_KEY, Self::Vault),
+        ];
+        let found = outages.into_iter().find(|(code, _)| problem.code == *code);
+        found.map(|(_, outage)| outage)
     }
 }
 

@@ -6,69 +6,14 @@ use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::Digest;
+use crate::codes::Code;
 use crate::limits::{CODE_BYTES_MAX, DETAIL_BYTES_MAX, PATH_BYTES_MAX};
-
-/// Codes that the ledger itself writes or acts on; the table in `host/api` explains them.
-pub mod codes {
-    /// Every attempt was lost or failed in a way that another attempt might not.
-    pub const ATTEMPTS_EXHAUSTED: &str = "task.attempts_exhausted";
-    /// A worker returned its lease unused. This counts as a return, not a strike.
-    pub const HANDED_BACK: &str = "task.handed_back";
-    /// The lease's deadline passed without a heartbeat.
-    pub const LEASE_EXPIRED: &str = "task.lease_expired";
-    /// The worker came back without this attempt.
-    pub const WORKER_RESTARTED: &str = "task.worker_restarted";
-    /// The worker and its leader were lost together. This counts as a return, not a strike.
-    pub const NODE_RESTARTED: &str = "task.node_restarted";
-    /// The task was cancelled by its owner.
-    pub const CANCELLED: &str = "task.cancelled";
-    /// The task's input or its key is no longer stored.
-    pub const INPUT_LOST: &str = "task.input_lost";
-    /// The task's deadline passed before it was done.
-    pub const DEADLINE: &str = "task.deadline";
-    /// Another attempt at the task ended first, or the task failed while this attempt ran.
-    pub const SUPERSEDED: &str = "task.superseded";
-    /// No worker that is joined has the memory for a proof that is submitted.
-    pub const TOO_LARGE: &str = "task.too_large_for_workers";
-    /// No worker that is joined has the memory for the circuit that an inspection or a preparation
-    /// made.
-    pub const CIRCUIT_TOO_LARGE: &str = "circuit.too_large_for_workers";
-    /// The task needs more memory than the worker has set aside.
-    pub const WORKER_TOO_SMALL: &str = "task.worker_too_small";
-    /// The worker made a verifying key, which a second worker has to confirm.
-    pub const KEY_UNCONFIRMED: &str = "task.key_unconfirmed";
-    /// The plugin was retired before its inspection ended.
-    pub const PLUGIN_RETIRED: &str = "plugin.retired";
-    /// The plugin's name and version belong to another component.
-    pub const VERSION_IMMUTABLE: &str = "plugin.version_immutable";
-    /// The plugin's name is not `[a-z0-9-]{1,63}`.
-    pub const PLUGIN_NAME: &str = "plugin.name";
-    /// The plugin's version is not a semantic version.
-    pub const PLUGIN_VERSION: &str = "plugin.version";
-    /// The circuit's verifying key is revoked.
-    pub const VERIFYING_KEY_REVOKED: &str = "verifying_key.revoked";
-    /// The proof that a worker sent does not verify.
-    pub const PROOF_INVALID: &str = "proof.invalid";
-    /// The worker's build lacks the circuit's backend.
-    pub const BACKEND: &str = "circuit.backend";
-    /// The circuit's k is above the worker's largest.
-    pub const K: &str = "ir.k";
-    /// The worker has no ceremony's parameters that are large enough for the circuit.
-    pub const CEREMONY_MISSING: &str = "ceremony.missing";
-
-    /// Says whether the text of a problem may depend on a private input, as the number of a failed
-    /// assertion does.
-    pub fn may_describe_input(code: &str) -> bool {
-        let families = ["input.", "witness.", "plugin."];
-        families.iter().any(|family| code.starts_with(family))
-    }
-}
 
 /// Why something failed. Text is cut to the limits of this crate when it is made, never refused.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[cbor(map)]
 pub struct Problem {
-    /// Stable code of the table in `host/api`.
+    /// The name of a [`Code`], or of one that another release has.
     #[n(0)]
     pub code: String,
     /// One sentence for people, in terms of the item, its value and its limit.
@@ -90,7 +35,12 @@ impl Problem {
     pub const CONCEALED: &str = "the task is sealed, so only its caller was told the cause";
 
     /// Makes a problem without a path.
-    pub fn new(code: impl Into<String>, detail: impl Into<String>) -> Self {
+    pub fn new(code: Code, detail: impl Into<String>) -> Self {
+        Self::named(code.code, detail)
+    }
+
+    /// Makes a problem whose code comes as text from a library or a worker, and may be unknown to this build.
+    pub fn named(code: impl Into<String>, detail: impl Into<String>) -> Self {
         Self {
             code: cut(code.into(), CODE_BYTES_MAX),
             detail: cut(detail.into(), DETAIL_BYTES_MAX),
@@ -140,7 +90,7 @@ mod tests {
 
     #[test]
     fn long_text_is_cut_at_a_character() {
-        let problem = Problem::new("x".repeat(100), "é".repeat(2000)).at("/a".repeat(1000));
+        let problem = Problem::named("x".repeat(100), "é".repeat(2000)).at("/a".repeat(1000));
         assert_eq!(problem.code.len(), CODE_BYTES_MAX);
         assert!(problem.detail.len() <= DETAIL_BYTES_MAX && problem.detail.ends_with("é…"));
         assert!(
@@ -152,7 +102,7 @@ mod tests {
 
     #[test]
     fn short_text_stays_as_it_is() {
-        let problem = Problem::new("task.cancelled", "by its owner");
+        let problem = Problem::new(crate::codes::task::CANCELLED, "by its owner");
         assert_eq!(problem.code, "task.cancelled");
         assert_eq!(problem.detail, "by its owner");
         assert_eq!(problem.path, None);

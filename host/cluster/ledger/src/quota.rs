@@ -3,6 +3,7 @@
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
+use crate::codes::{self, Code};
 use crate::{Lease, Millis};
 
 /// The period for counting core-seconds, in milliseconds. It is long enough for a burst of proofs,
@@ -116,16 +117,16 @@ pub struct PendingUploads {
 // === impl QuotaItem ===
 
 impl QuotaItem {
-    /// Returns the stable code of the table in `host/api`.
-    pub const fn code(self) -> &'static str {
+    /// Returns the stable code.
+    pub const fn code(self) -> Code {
         match self {
-            Self::LiveTasks => "quota.live_tasks",
-            Self::QueuedBytes => "quota.queued_bytes",
-            Self::CoreSeconds => "quota.core_seconds",
-            Self::StoredBytes => "quota.stored_bytes",
-            Self::Plugins => "quota.plugins",
-            Self::Circuits | Self::EvictableParams | Self::EvictableBytes => "quota.circuits",
-            Self::VerifyingKeys => "quota.verifying_keys",
+            Self::LiveTasks => codes::quota::LIVE_TASKS,
+            Self::QueuedBytes => codes::quota::QUEUED_BYTES,
+            Self::CoreSeconds => codes::quota::CORE_SECONDS,
+            Self::StoredBytes => codes::quota::STORED_BYTES,
+            Self::Plugins => codes::quota::PLUGINS,
+            Self::Circuits | Self::EvictableParams | Self::EvictableBytes => codes::quota::CIRCUITS,
+            Self::VerifyingKeys => codes::quota::VERIFYING_KEYS,
         }
     }
 

@@ -7,6 +7,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::{fmt, io};
 
+use aureole_api::codes;
 use bytes::{Bytes, BytesMut};
 use futures::stream::{self, BoxStream};
 use futures::{Stream, StreamExt as _, future};
@@ -184,10 +185,10 @@ pub async fn read_part(
 
 /// A refusal with a stable code.
 #[must_use]
-pub fn refusal(status: Code, code: &str, message: impl Into<String>) -> Status {
+pub fn refusal(status: Code, code: codes::Code, message: impl Into<String>) -> Status {
     let mut refusal = Status::new(status, message);
     // A code is always a valid header value.
-    if let Ok(code) = MetadataValue::try_from(code) {
+    if let Ok(code) = MetadataValue::try_from(code.code) {
         refusal.metadata_mut().insert(CODE, code);
     }
     refusal
@@ -195,9 +196,9 @@ pub fn refusal(status: Code, code: &str, message: impl Into<String>) -> Status {
 
 /// The stable code of a refusal, if it is one of this platform's.
 #[must_use]
-pub fn code_of(status: &Status) -> Option<&'static str> {
+pub fn code_of(status: &Status) -> Option<&'static codes::Code> {
     let code = status.metadata().get(CODE)?.to_str().ok()?;
-    aureole_api::codes::find(code).map(|known| known.code)
+    codes::find(code)
 }
 
 fn pieces(bytes: &Bytes) -> impl Iterator<Item = Bytes> + Send + use<> {
@@ -237,9 +238,13 @@ mod tests {
 
     #[test]
     fn a_refusal_carries_its_code_and_only_a_known_one_is_read() {
-        let full = refusal(Code::ResourceExhausted, "node.disk_full", "no room");
-        assert_eq!(code_of(&full), Some("node.disk_full"));
-        assert_eq!(code_of(&refusal(Code::Internal, "no.such", "")), None);
+        let full = refusal(Code::ResourceExhausted, codes::node::DISK_FULL, "no room");
+        assert_eq!(code_of(&full), Some(&codes::node::DISK_FULL));
+        let unknown = codes::Code {
+            code: "no.such",
+            ..codes::node::INTERNAL
+        };
+        assert_eq!(code_of(&refusal(Code::Internal, unknown, "")), None);
         assert_eq!(code_of(&Status::internal("")), None);
     }
 }

@@ -83,10 +83,10 @@ async fn above_the_watermark_nothing_is_stored_and_what_is_there_is_still_read()
         ),
         "{error}"
     );
-    assert_eq!(error.code(), "node.disk_full");
+    assert_eq!(error.code().code, "node.disk_full");
     gauge.0.store(99, Ordering::SeqCst);
     let error = depot.put_stream(b"x".as_slice(), 10).await.unwrap_err();
-    assert_eq!(error.code(), "node.disk_full");
+    assert_eq!(error.code().code, "node.disk_full");
     // What is there needs no room.
     assert_eq!(depot.put(vec![1; 900]).await.unwrap(), stored);
     assert_eq!(depot.get(&stored, 900).await.unwrap().len(), 900);
@@ -153,7 +153,7 @@ async fn a_disk_that_does_not_answer_is_an_error() {
         ),
         "{error}"
     );
-    assert_eq!(error.code(), "node.storage");
+    assert_eq!(error.code().code, "node.storage");
 }
 
 /// Mounts a file system of 4 MiB in a folder.
@@ -195,7 +195,7 @@ async fn a_disk_that_fills_with_the_last_bytes_of_a_stream_keeps_none_of_it() {
     let listed = depot.list().await.unwrap();
     drop(depot);
     unmount(dir.path());
-    assert_eq!(put.unwrap_err().code(), "node.disk_full");
+    assert_eq!(put.unwrap_err().code().code, "node.disk_full");
     assert_eq!(listed, []);
 }
 
@@ -222,7 +222,7 @@ async fn a_real_small_disk_is_never_filled_to_the_brim() {
     let (_, free) = FileSystem.probe(dir.path()).unwrap();
     drop(depot);
     unmount(dir.path());
-    assert_eq!(refused.unwrap().code(), "node.disk_full");
+    assert_eq!(refused.unwrap().code().code, "node.disk_full");
     assert!(free >= 1 << 20, "{free}");
 }
 
@@ -250,7 +250,7 @@ async fn small_blobs_and_keys_leave_inodes_for_the_log_on_a_real_disk() {
     unmount(dir.path());
     for error in [blob.unwrap_err(), check.unwrap_err()] {
         assert!(matches!(error, DepotError::OutOfInodes { .. }), "{error}");
-        assert_eq!(error.code(), "node.disk_full");
+        assert_eq!(error.code().code, "node.disk_full");
     }
     assert!(stored_key.is_err());
     assert!(

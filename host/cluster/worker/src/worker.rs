@@ -30,6 +30,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use aureole_ledger::codes;
 use aureole_protocol::internal::v1::lease;
 use aureole_store::SharedBlobs;
 use aureole_telemetry::{Ended as Counted, WorkerMeters};
@@ -447,7 +448,7 @@ const fn counted(retryable: bool) -> Counted {
 /// Whether the plugin or its input is to blame, or the plugin hit a limit of the sandbox. A plugin
 /// that timed out or crashed may succeed elsewhere, but still counts as refused here.
 fn is_refusal(code: &str, retryable: bool) -> bool {
-    !retryable || code.starts_with("plugin.") || code == "task.sandbox_crashed"
+    !retryable || codes::Family::PLUGIN.has(code) || code == codes::task::SANDBOX_CRASHED
 }
 
 fn name(work: &lease::Work) -> &'static str {

@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use aureole_ledger::codes;
 use aureole_protocol::internal::v1;
 use aureole_protocol::internal::v1::blobs_server::{self, BlobsServer};
 use aureole_protocol::internal::v1::uploads_server::{self, UploadsServer};
@@ -89,7 +90,8 @@ impl blobs_server::Blobs for Office {
         let head = transfer::read_head(&mut stream, 64 << 20).await?;
         let upload = transfer::read_body(&mut stream, head).await?;
         if self.mood.full.load(Ordering::SeqCst) {
-            let full = transfer::refusal(Code::ResourceExhausted, "node.disk_full", "no room");
+            let full =
+                transfer::refusal(Code::ResourceExhausted, codes::node::DISK_FULL, "no room");
             return Err(full);
         }
         self.depot.put(upload.bytes).await.unwrap();
@@ -397,7 +399,7 @@ async fn a_put_goes_to_the_preferred_coordinator_unless_its_disk_is_full() {
     a.mood().full.store(true, Ordering::SeqCst);
     let error = blobs.put("for nobody".into()).await.unwrap_err();
     assert!(matches!(error, DepotError::Refused { .. }), "{error}");
-    assert_eq!(error.code(), "node.disk_full");
+    assert_eq!(error.code().code, "node.disk_full");
 }
 
 #[tokio::test]

@@ -71,7 +71,7 @@ impl World {
             task: *task,
             attempt: *attempt,
             worker: worker.clone(),
-            problem: Problem::new(codes::PROOF_INVALID, "the proof does not verify"),
+            problem: Problem::new(codes::proof::INVALID, "the proof does not verify"),
             retryable: true,
             now: *now,
             processor_ms: None,

@@ -69,9 +69,9 @@ impl World {
                 worker: id,
                 problem: Problem::new(
                     if fate.chance(300) {
-                        codes::HANDED_BACK
+                        codes::task::HANDED_BACK
                     } else {
-                        "task.prover_crashed"
+                        codes::task::PROVER_CRASHED
                     },
                     "as fate would have it",
                 ),

@@ -15,7 +15,7 @@ pub(super) async fn replace(context: &Context, tenant: &str, given: Quotas) -> a
     let client = context.client()?;
     let before = match client.tenant(tenant).await {
         Ok(before) => before.quotas,
-        Err(error) if error.code() == Some(access::TENANT_UNKNOWN.code) => rest::Quotas::default(),
+        Err(error) if error.is(access::TENANT_UNKNOWN) => rest::Quotas::default(),
         Err(error) => return Err(error.into()),
     };
     let quotas = rest::Quotas {
@@ -63,7 +63,7 @@ pub(super) async fn set(
     let mut retries = 0;
     loop {
         let current = match client.tenant_tagged(tenant).await {
-            Err(error) if error.code() == Some(access::TENANT_UNKNOWN.code) => {
+            Err(error) if error.is(access::TENANT_UNKNOWN) => {
                 // Only the node knows the default quotas of a new tenant.
                 client.put_tenant(tenant, &change).await?;
                 client.tenant_tagged(tenant).await?
@@ -79,9 +79,7 @@ pub(super) async fn set(
             stored_bytes: quota(changes.stored_bytes, was.stored_bytes),
         });
         match client.put_tenant_if(tenant, &change, &current.tag).await {
-            Err(error)
-                if error.code() == Some(request::PRECONDITION.code) && retries < RETRIES_MAX =>
-            {
+            Err(error) if error.is(request::PRECONDITION) && retries < RETRIES_MAX => {
                 retries += 1;
             }
             changed => return Ok(changed?),

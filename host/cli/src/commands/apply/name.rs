@@ -84,7 +84,7 @@ pub(super) async fn settle(
 
     let before = found(
         run.client.plugin(name, Duration::ZERO).await,
-        codes::plugin::UNKNOWN.code,
+        codes::plugin::UNKNOWN,
     )?;
     let before = before.filter(|before| {
         let is_new = all

@@ -213,7 +213,7 @@ pub(super) fn circuit_id(plugin: &Digest, params: &Value) -> String {
 /// Returns a circuit, if the cluster has its keys.
 pub(super) async fn ready_circuit(run: &Run, id: &str) -> anyhow::Result<Option<rest::Circuit>> {
     let current = run.client.circuit(id, Duration::ZERO).await;
-    let current = found(current, codes::circuit::UNKNOWN.code)?;
+    let current = found(current, codes::circuit::UNKNOWN)?;
     Ok(current.filter(|circuit| circuit.state == CircuitState::Ready))
 }
 
@@ -221,7 +221,7 @@ pub(super) async fn ready_circuit(run: &Run, id: &str) -> anyhow::Result<Option<
 async fn owned(run: &Run, digest: &Digest) -> anyhow::Result<Option<rest::Plugin>> {
     let current = run.client.plugin(&digest.to_string(), Duration::ZERO).await;
     // A plugin without `sharing` belongs only to other tenants.
-    Ok(found(current, codes::plugin::UNKNOWN.code)?.filter(|it| it.sharing.is_some()))
+    Ok(found(current, codes::plugin::UNKNOWN)?.filter(|it| it.sharing.is_some()))
 }
 
 /// Returns the checked component and its signature, unless the cluster has both.

@@ -24,7 +24,7 @@ pub(super) async fn apply(run: &Run, entry: &Tenant) -> anyhow::Result<Changes> 
         quotas: None,
     };
     let mut changes = Changes::new();
-    let mut current = found(client.tenant_tagged(&name).await, TENANT_UNKNOWN.code)?;
+    let mut current = found(client.tenant_tagged(&name).await, TENANT_UNKNOWN)?;
     let before = current.as_ref().map(|it| it.document.clone());
     if before.is_none() {
         changes.push("create".into());

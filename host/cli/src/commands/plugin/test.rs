@@ -11,6 +11,7 @@ use std::process::ExitCode;
 use anyhow::{Context as _, bail};
 use aureole_audit::Verdict;
 use aureole_build::Locked;
+use aureole_client::codes;
 use aureole_client::rest::Failure;
 use aureole_ir::{FieldElement, parse_element};
 use aureole_prover::K_MAX;
@@ -313,7 +314,7 @@ impl Bench {
             .or_else(|| self.description.default_params.clone());
         let Some(params) = params else {
             let detail = "the plugin has no default parameters: give `params`";
-            return Err(Problem::new("params.required", detail));
+            return Err(Problem::new(codes::circuit::PARAMS_REQUIRED, detail));
         };
         self.schemas.check_params(&params)?;
         let key = params.to_string();
@@ -381,7 +382,10 @@ impl Bench {
     async fn answer(&mut self, example: &Example, position: usize) -> Answer<Proof> {
         let key = self.circuit(example).await?;
         let Some((made, samples)) = self.circuits.get_mut(&key) else {
-            return Err(Problem::new("circuit.unknown", "the circuit was not kept"));
+            return Err(Problem::new(
+                codes::circuit::UNKNOWN,
+                "the circuit was not kept",
+            ));
         };
         let input = self.schemas.check_input(&example.input)?;
         self.host.check_repeatable(made, &input).await?;
@@ -523,7 +527,7 @@ mod tests {
     }
 
     fn problem() -> Answer<Proof> {
-        Err(Problem::new("input.invalid", "must be").at("/a"))
+        Err(Problem::new(codes::witness::INPUT_INVALID, "must be").at("/a"))
     }
 
     #[test]

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use aureole_leadership::MemberHealth;
+use aureole_ledger::codes;
 use aureole_ledger::{Digest, State, TaskId, TaskKind};
 use aureole_store::{
     InputKey, InputVault, KeyInfo, Sealed, Secret, VaultError, is_disk_full, seal_input, seal_with,
@@ -108,11 +109,11 @@ impl InputStatus {
 impl KeysError {
     /// The stable code that a caller of the platform sees.
     #[must_use]
-    pub fn code(&self) -> &'static str {
+    pub fn code(&self) -> codes::Code {
         match self {
-            Self::NoMajority { .. } => "node.no_majority",
-            _ if self.is_disk_full() => "node.disk_full",
-            _ => "node.storage",
+            Self::NoMajority { .. } => codes::node::NO_MAJORITY,
+            _ if self.is_disk_full() => codes::node::DISK_FULL,
+            _ => codes::node::STORAGE,
         }
     }
 

@@ -9,6 +9,7 @@ use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 
+use aureole_ledger::codes;
 use aureole_ledger::{Digest, TaskId};
 use aureole_protocol::internal::v1;
 use aureole_protocol::internal::v1::blobs_server::{self, BlobsServer};
@@ -403,7 +404,7 @@ pub(super) fn status(error: &DepotError) -> Status {
         DepotError::TooLarge { .. } => Code::OutOfRange,
         DepotError::Corrupt { .. } | DepotError::Unreadable { .. } => Code::DataLoss,
         DepotError::Io { .. } => Code::Internal,
-        _ if error.code() == "node.disk_full" => Code::ResourceExhausted,
+        _ if error.code() == codes::node::DISK_FULL => Code::ResourceExhausted,
         _ => Code::Unavailable,
     };
     transfer::refusal(status, error.code(), chain(error))

@@ -25,18 +25,12 @@ use futures::FutureExt as _;
 use tracing::{Instrument as _, Span};
 
 use super::confirm::{Confirmation, Sender};
-use super::verifier::{NO_VERIFIER, VERIFIER_FAILED};
+use super::verifier::NO_VERIFIER;
 use crate::inner::Inner;
 use crate::limits::{PUBLIC_INPUT_BYTES_MAX, VERIFIER_WAIT};
 use crate::proof_locks::ProofGuard;
 use crate::verify::{Claim, Verdict};
 use crate::wire;
-
-/// A blob that a result names is missing or damaged.
-const RESULT_MISSING: &str = "task.result_missing";
-
-/// Worker and verifier made different keys of one circuit.
-pub(super) const KEY_MISMATCH: &str = "circuit.key_mismatch";
 
 /// The span for handling a result, if the worker sent the attempt's trace.
 pub(super) fn span(parent: Option<&str>) -> Span {
@@ -159,7 +153,7 @@ impl Inner {
                 if self.parts.verifier_down() < Some(VERIFIER_WAIT) {
                     return Ok(None);
                 }
-                let problem = Problem::new(codes::HANDED_BACK, problem.detail);
+                let problem = Problem::new(codes::task::HANDED_BACK, problem.detail);
                 self.refuse(reported, problem).await
             }
             Err(problem) => self.refuse(reported, problem).await,
@@ -173,7 +167,7 @@ impl Inner {
             return false;
         };
         reported.own_prover
-            && problem.code == codes::PROOF_INVALID
+            && problem.code == codes::proof::INVALID
             && self.consensus.read(|state| {
                 let is_running =
                     |task: &TaskId| state.task(task).is_some_and(|task| task.lease().is_some());
@@ -267,7 +261,7 @@ impl Inner {
         } = reported;
         tracing::warn!(%task, attempt, %worker, code = problem.code, detail = problem.detail,
             "refused a worker's result");
-        let liar = (problem.code == codes::PROOF_INVALID).then(|| worker.clone());
+        let liar = (problem.code == codes::proof::INVALID).then(|| worker.clone());
         let reply = wire::reply_with(&problem);
         let now = self.consensus.now();
         let retryable = true;
@@ -301,7 +295,7 @@ impl Inner {
         let mut salt = [0; 32];
         getrandom::fill(&mut salt).map_err(|error| {
             Problem::new(
-                VERIFIER_FAILED,
+                codes::node::VERIFIER_FAILED,
                 format!("the system returned no random bytes for the salt: {error}"),
             )
         })?;
@@ -367,7 +361,7 @@ impl Inner {
             _ => None,
         };
         let detail = "the key of the task's encrypted result could not be read";
-        let key = key.ok_or_else(|| Problem::new("node.input_key", detail))?;
+        let key = key.ok_or_else(|| Problem::new(codes::node::INPUT_KEY, detail))?;
         let open = |bytes| match open_input(&key, task, bytes) {
             Ok(plain) => Ok(plain.expose().to_vec()),
             Err(_) => Err(invalid("it is not encrypted with the task's key")),
@@ -406,7 +400,7 @@ impl Inner {
             "the worker made key {} with proofs of {} bytes, the verifier {} with {}",
             facts.key_digest, facts.proof_bytes, key.digest, key.proof_bytes
         );
-        Err(Problem::new(KEY_MISMATCH, detail))
+        Err(Problem::new(codes::circuit::KEY_MISMATCH, detail))
     }
 
     /// Checks that the blobs of an inspection or preparation are in the depot.
@@ -496,7 +490,7 @@ pub(super) const fn stored(facts: &CircuitFacts) -> [Digest; 2] {
 
 fn invalid(reason: &str) -> Problem {
     Problem::new(
-        codes::PROOF_INVALID,
+        codes::proof::INVALID,
         format!("the proof is invalid: {reason}"),
     )
 }
@@ -504,7 +498,7 @@ fn invalid(reason: &str) -> Problem {
 pub(super) fn missing(name: &str, error: &DepotError) -> Problem {
     let code = match error.is_outage() {
         true => error.code(),
-        false => RESULT_MISSING,
+        false => codes::task::RESULT_MISSING,
     };
     Problem::new(code, format!("the {name} of the result: {error}"))
 }

@@ -9,6 +9,7 @@
 
 use aureole_api::codes::task::KEY_UNCONFIRMED;
 use aureole_consensus::ProposeError;
+use aureole_ledger::codes;
 use aureole_ledger::commands::OutgrowWorker;
 use aureole_ledger::limits::CIRCUIT_REPORT_BYTES_MAX;
 use aureole_ledger::{
@@ -18,8 +19,7 @@ use aureole_ledger::{
 use aureole_protocol::internal::v1;
 use serde_json::{Value, json};
 
-use super::complete::{KEY_MISMATCH, Reported, missing};
-use super::verifier::VERIFIER_FAILED;
+use super::complete::{Reported, missing};
 use crate::inner::Inner;
 use crate::wire;
 
@@ -83,7 +83,10 @@ impl Claim {
 
     fn read(problem: &Problem) -> Option<Self> {
         let (result, rest) = problem.detail.split_once(SENT_BY)?;
-        let is_ours = [KEY_UNCONFIRMED.code, KEY_MISMATCH].contains(&&*problem.code);
+        let is_ours = codes::is_among(
+            &problem.code,
+            &[KEY_UNCONFIRMED, codes::circuit::KEY_MISMATCH],
+        );
         (is_ours && result.starts_with(MADE_KEY)).then_some(Self {
             result: result.to_owned(),
             holder: rest.split_once(':')?.0.to_owned(),
@@ -114,7 +117,12 @@ impl Inner {
                     .circuit(&kind.circuit()?)
                     .map(|it| (it.plugin, Some(it.params))),
             });
-        let gone = || Problem::new(VERIFIER_FAILED, "the task's circuit is no longer known");
+        let gone = || {
+            Problem::new(
+                codes::node::VERIFIER_FAILED,
+                "the task's circuit is no longer known",
+            )
+        };
         let (plugin, params) = work.ok_or_else(gone)?;
         let circuit = match &reported.completion {
             Completion::CircuitPrepared(facts) => params.zip(Some(*facts)),
@@ -153,7 +161,7 @@ impl Inner {
         }
         if others.next().is_some() {
             let detail = claim.detail("another worker made another");
-            return Err(Problem::new(KEY_MISMATCH, detail));
+            return Err(Problem::new(codes::circuit::KEY_MISMATCH, detail));
         }
         let may_ask =
             async || earlier.len() < CLAIMS_MAX && self.has_second_worker(reported, &claim).await;
@@ -162,7 +170,7 @@ impl Inner {
             return Ok(Confirmation::Needed(claim));
         }
         match repeat().await {
-            Err(problem) if problem.code == VERIFIER_FAILED => match may_ask().await {
+            Err(problem) if problem.code == codes::node::VERIFIER_FAILED => match may_ask().await {
                 true => Ok(Confirmation::Needed(claim)),
                 false => {
                     let detail = format!(
@@ -170,7 +178,7 @@ impl Inner {
                          add such a worker, or give the coordinators the workers' memory and limits; {}",
                         problem.detail
                     );
-                    Err(Problem::new(VERIFIER_FAILED, detail))
+                    Err(Problem::new(codes::node::VERIFIER_FAILED, detail))
                 }
             },
             repeated => repeated,
@@ -188,7 +196,7 @@ impl Inner {
             task: reported.attempt.task,
             attempt: reported.attempt.attempt,
             worker: reported.worker,
-            problem: Problem::new(KEY_UNCONFIRMED.code, detail),
+            problem: Problem::new(KEY_UNCONFIRMED, detail),
             // Not the need in its result: a false one would rule out the second worker.
             needed_bytes: 0,
             now: self.consensus.now(),
@@ -237,7 +245,7 @@ fn same(is_same: bool, what: &str) -> Result<(), Problem> {
     let detail = format!("the worker reported another {what} than the plugin gives on the leader");
     is_same
         .then_some(())
-        .ok_or_else(|| Problem::new(KEY_MISMATCH, detail))
+        .ok_or_else(|| Problem::new(codes::circuit::KEY_MISMATCH, detail))
 }
 
 #[cfg(test)]
@@ -262,6 +270,6 @@ mod tests {
         );
         let claim = Claim::new(&facts, &Value::Null, "0f".to_owned());
         assert_eq!(claim.detail("why"), stored);
-        assert!(Claim::read(&Problem::new(KEY_MISMATCH, stored)) == Some(claim));
+        assert!(Claim::read(&Problem::new(codes::circuit::KEY_MISMATCH, stored)) == Some(claim));
     }
 }

@@ -31,7 +31,7 @@ impl Inner {
         if reported.problem.detail.starts_with(MADE_KEY) {
             // These words would count as another worker's confirmation.
             reported.problem =
-                Problem::new(&reported.problem.code, "the worker gave no usable reason");
+                Problem::named(&reported.problem.code, "the worker gave no usable reason");
         }
         let retryable = reported.retryable || wire::is_handed_back(&reported.problem);
         let is_unable =
@@ -81,7 +81,7 @@ impl Inner {
         self.consensus.read(|state| {
             state.task(&reported.attempt.task).is_some_and(|task| {
                 is_workers_refusal(state, task, (&reported.worker, code), &workers, &backends)
-                    || (code == codes::CEREMONY_MISSING && self.may_get_params(task))
+                    || (code == codes::circuit::CEREMONY_MISSING && self.may_get_params(task))
             })
         })
     }
@@ -91,7 +91,7 @@ impl Inner {
     fn may_get_params(&self, task: &TaskRecord) -> bool {
         let problems = task.attempts.iter().filter_map(|it| it.problem.as_ref());
         let mut seen = problems.map(|problem| problem.code.as_str());
-        if !seen.any(|code| code == codes::CEREMONY_MISSING) {
+        if !seen.any(|code| code == codes::circuit::CEREMONY_MISSING) {
             return true;
         }
         task.lease().is_some_and(|lease| {

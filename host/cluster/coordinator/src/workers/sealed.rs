@@ -26,7 +26,7 @@ impl Inner {
             return problem;
         }
         problem.report = None;
-        let mut concealed = Problem::new(&problem.code, Problem::CONCEALED);
+        let mut concealed = Problem::named(&problem.code, Problem::CONCEALED);
         let stored = tokio::time::timeout(STORE_PATIENCE, self.store_cause(task, &problem)).await;
         concealed.report = stored.ok().flatten();
         if concealed.report.is_none() {

@@ -115,7 +115,7 @@ impl Inner {
         };
         let proposed = self.propose(revoke.into()).await;
         let outcome =
-            proposed.map_err(|error| Problem::new(codes::HANDED_BACK, error.to_string()))?;
+            proposed.map_err(|error| Problem::new(codes::task::HANDED_BACK, error.to_string()))?;
         // During an upgrade the ledger refuses a key whose circuit is not ready. The check after its completion revokes it.
         if let Outcome::VerifyingKeyRevoked { failed, .. } = outcome {
             let key = other.key_digest;

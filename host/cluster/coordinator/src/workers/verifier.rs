@@ -1,16 +1,17 @@
 //! Finds the cause when the verifier gives no answer: the storage, this machine, or the result itself.
 
+use aureole_ledger::codes;
 use aureole_ledger::{Digest, Problem};
 
 use super::complete::missing;
 use crate::inner::Inner;
 use crate::verify::VerifyError;
 
-/// The verifier failed, which says nothing of the proof.
-pub(super) const VERIFIER_FAILED: &str = "node.verifier_failed";
-
 /// No verifier can be started. Neither workers nor clients see this code.
-pub(super) const NO_VERIFIER: &str = "no verifier";
+pub(super) const NO_VERIFIER: codes::Code = codes::Code {
+    code: "no verifier",
+    ..codes::node::VERIFIER_FAILED
+};
 
 impl Inner {
     /// Calls the verifier, and once more after a failure, because its process may have been killed or have hung. Only a
@@ -41,7 +42,7 @@ impl Inner {
                 }
             }
             if !std::mem::take(&mut is_first) {
-                return Err(Problem::new(VERIFIER_FAILED, error));
+                return Err(Problem::new(codes::node::VERIFIER_FAILED, error));
             }
             tracing::warn!(error, "asking the verifier again");
         }

@@ -138,7 +138,7 @@ async fn a_copy_that_the_disk_refuses_is_not_fetched() {
     let member = town.member(2);
     member.gauge.0.store(0, Ordering::SeqCst);
     let refused = member.replicated.fetch(&proofs.digests[0]).await;
-    assert_eq!(refused.unwrap_err().code(), "node.disk_full");
+    assert_eq!(refused.unwrap_err().code().code, "node.disk_full");
     let read = member.replicated.get(&proofs.digests[0], 100).await;
     assert_eq!(read.unwrap().as_ref(), b"oldest");
 }

@@ -68,7 +68,7 @@ async fn without_a_majority_nothing_is_sealed() {
         ),
         "{error}"
     );
-    assert_eq!(error.code(), "node.no_majority");
+    assert_eq!(error.code().code, "node.no_majority");
     let missing = town.member(1).keys.find(task_id(9), Digest::of(b"x")).await;
     let error = missing.unwrap_err();
     assert!(matches!(error, KeysError::Unreachable { .. }), "{error}");
@@ -228,7 +228,7 @@ async fn a_vault_that_fails_is_an_error() {
         matches!(error, KeysError::Vault(VaultError::Io { .. })),
         "{error}"
     );
-    assert_eq!(error.code(), "node.storage");
+    assert_eq!(error.code().code, "node.storage");
     let shown = format!("{:?}", town.member(1).keys);
     assert!(
         shown.contains("KeyRing") && InputVault::open(&town.member(1).dir.join("vault")).is_ok()

@@ -51,7 +51,7 @@ async fn one_of_three_down_hinders_no_put_and_two_hinder_all() {
         ),
         "{error}"
     );
-    assert_eq!(error.code(), "node.no_majority");
+    assert_eq!(error.code().code, "node.no_majority");
     assert!(begun.elapsed() < 4 * PUT, "{:?}", begun.elapsed());
     let source = Box::pin(b"stream".as_slice());
     let error = town
@@ -60,7 +60,7 @@ async fn one_of_three_down_hinders_no_put_and_two_hinder_all() {
         .put_stream(source, 100)
         .await
         .unwrap_err();
-    assert_eq!(error.code(), "node.no_majority");
+    assert_eq!(error.code().code, "node.no_majority");
     // They come back, and so does service.
     town.start(2).await;
     town.member(1).replicated.put("again".into()).await.unwrap();
@@ -100,7 +100,7 @@ async fn a_full_disk_counts_for_nothing() {
         .put("with one".into())
         .await
         .unwrap_err();
-    assert_eq!(error.code(), "node.no_majority");
+    assert_eq!(error.code().code, "node.no_majority");
     // This member's own disk is the better reason.
     fill(1);
     let error = town
@@ -109,7 +109,7 @@ async fn a_full_disk_counts_for_nothing() {
         .put("with none".into())
         .await
         .unwrap_err();
-    assert_eq!(error.code(), "node.disk_full");
+    assert_eq!(error.code().code, "node.disk_full");
 }
 
 #[tokio::test]

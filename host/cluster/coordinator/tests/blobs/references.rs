@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use aureole_coordinator::blobs::references;
+use aureole_ledger::codes;
 use aureole_ledger::commands::{
     CancelTask, CompleteTask, FailAttempt, LeaseTask, RetirePlugin, SubmitTask,
 };
@@ -78,7 +79,7 @@ async fn every_blob_that_a_record_names_is_referred_to() {
             public_inputs: blob("public inputs"),
         })),
         Some(Err(
-            Problem::new("witness.unsatisfied", "so").with_report(blob("failed"))
+            Problem::new(codes::witness::UNSATISFIED, "so").with_report(blob("failed"))
         )),
     ];
     for (number, end) in (1_u8..).zip(ends) {

@@ -1,6 +1,7 @@
 //! The replication services accept well-formed requests and refuse the rest.
 
 use aureole_ledger::Digest;
+use aureole_ledger::codes;
 use aureole_protocol::internal::v1;
 use aureole_protocol::internal::v1::blobs_client::BlobsClient;
 use aureole_protocol::internal::v1::replicas_client::ReplicasClient;
@@ -216,11 +217,11 @@ async fn a_refusal_carries_the_stable_code() {
     town.member(1).gauge.0.store(0, Ordering::SeqCst);
     let full = client(&town, 1).put(messages()).await.unwrap_err();
     assert_eq!(full.code(), Code::ResourceExhausted);
-    assert_eq!(transfer::code_of(&full), Some("node.disk_full"));
+    assert_eq!(transfer::code_of(&full), Some(&codes::node::DISK_FULL));
     town.member(1).gauge.0.store(1 << 39, Ordering::SeqCst);
     town.stop(2).await;
     town.stop(3).await;
     let few = client(&town, 1).put(messages()).await.unwrap_err();
     assert_eq!(few.code(), Code::Unavailable);
-    assert_eq!(transfer::code_of(&few), Some("node.no_majority"));
+    assert_eq!(transfer::code_of(&few), Some(&codes::node::NO_MAJORITY));
 }

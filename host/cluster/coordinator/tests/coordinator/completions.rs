@@ -37,12 +37,12 @@ async fn a_proof_that_does_not_verify_is_a_strike_and_never_done() {
     let mut forged = PROOF.to_vec();
     forged[7] ^= 1;
     let refused = worker.prove(&node, held, &forged).await.unwrap();
-    assert_eq!(refused.code, codes::PROOF_INVALID);
+    assert_eq!(refused.code, codes::proof::INVALID.code);
     let task = node.task(1);
     assert_eq!((task.phase(), task.strikes), (TaskPhase::Queued, 1));
     assert_eq!(
         task.attempts[0].problem.as_ref().unwrap().code,
-        codes::PROOF_INVALID
+        codes::proof::INVALID.code
     );
 }
 
@@ -73,7 +73,7 @@ async fn of_many_proofs_at_once_a_bad_one_is_blamed_on_its_worker_alone() {
         let distrust = node.coordinator.read(|state| state.distrust(&worker));
         let code = answer.map(|problem| problem.code);
         if number == 4 {
-            assert_eq!(code.as_deref(), Some(codes::PROOF_INVALID));
+            assert_eq!(code.as_deref(), Some(codes::proof::INVALID.code));
             assert_eq!((distrust.invalid_proofs, node.task(number).strikes), (1, 1));
         } else {
             assert_eq!((code, distrust.invalid_proofs), (None, 0));
@@ -94,7 +94,7 @@ async fn a_proof_has_exactly_the_circuits_length() {
     ] {
         let (node, mut worker, held) = leased().await;
         let refused = worker.prove(&node, held, &proof).await.unwrap();
-        assert_eq!(refused.code, codes::PROOF_INVALID);
+        assert_eq!(refused.code, codes::proof::INVALID.code);
         assert!(refused.detail.contains(expected), "{}", refused.detail);
         assert_eq!(node.task(1).phase(), TaskPhase::Queued);
     }

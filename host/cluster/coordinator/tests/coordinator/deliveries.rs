@@ -107,7 +107,7 @@ async fn a_worker_that_joins_again_while_a_key_is_looked_for_is_handed_the_same_
     drop(worker);
     let _worker = node.join("w").await;
     let lost = node.task(1).attempts.remove(0).problem.unwrap();
-    assert_eq!(lost.code, aureole_ledger::codes::WORKER_RESTARTED);
+    assert_eq!(lost.code, aureole_ledger::codes::task::WORKER_RESTARTED);
 }
 
 #[tokio::test]

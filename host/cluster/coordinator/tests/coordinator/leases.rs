@@ -119,7 +119,7 @@ async fn a_silent_workers_lease_ends_and_another_worker_gets_the_task() {
     node.clock.pass(Duration::from_secs(1));
     assert_eq!(attempt_of(&other.lease().await), attempt(1, 2));
     let problem = node.task(1).attempts[0].problem.clone().unwrap();
-    assert_eq!(problem.code, codes::LEASE_EXPIRED);
+    assert_eq!(problem.code, codes::task::LEASE_EXPIRED.code);
 }
 
 #[tokio::test]
@@ -133,7 +133,7 @@ async fn a_worker_that_comes_back_empty_handed_loses_its_leases_at_once() {
     assert_eq!((task.phase(), task.returns), (TaskPhase::Queued, 0));
     assert_eq!(
         task.attempts[0].problem.as_ref().unwrap().code,
-        codes::WORKER_RESTARTED
+        codes::task::WORKER_RESTARTED.code
     );
 }
 
@@ -179,7 +179,7 @@ async fn after_a_restart_of_the_whole_node_leases_are_free_at_once_and_count_not
     assert_eq!((task.strikes, task.returns), (0, 1));
     assert_eq!(
         task.attempts[0].problem.as_ref().unwrap().code,
-        codes::NODE_RESTARTED
+        codes::task::NODE_RESTARTED.code
     );
 }
 
@@ -196,7 +196,7 @@ async fn a_lease_handed_back_goes_to_the_next_worker_at_once() {
     first.client.drain(drain).await.unwrap();
     assert!(node.coordinator.workers()[0].draining);
     // Not retryable by its own words: handing back always is.
-    first.fail(held, codes::HANDED_BACK, false).await;
+    first.fail(held, codes::task::HANDED_BACK.code, false).await;
     assert_eq!(
         node.task(1).phase(),
         TaskPhase::Queued,

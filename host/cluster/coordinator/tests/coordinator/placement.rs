@@ -75,10 +75,10 @@ async fn an_upload_is_refused_for_good_only_by_the_worker_that_can_do_most() {
     let mut small = join_with(&node, "a", &["halo2-ipa"]).await;
     let mut full = join_with(&node, "b", &["halo2-ipa", "halo2-kzg"]).await;
     upload(&node).await;
-    refuse_next(&mut small, codes::BACKEND).await;
-    refuse_next(&mut full, codes::BACKEND).await;
+    refuse_next(&mut small, codes::circuit::BACKEND.code).await;
+    refuse_next(&mut full, codes::circuit::BACKEND.code).await;
     let task = node.task(1);
-    assert_eq!(task.problem().unwrap().code, codes::BACKEND);
+    assert_eq!(task.problem().unwrap().code, codes::circuit::BACKEND.code);
     assert_eq!((task.attempts.len(), task.strikes), (2, 0));
 }
 
@@ -92,13 +92,18 @@ async fn missing_parameters_are_final_only_when_none_are_on_their_way() {
         if are_on_their_way {
             node.coordinator.expect_params();
         }
-        worker.fail(held, codes::CEREMONY_MISSING, false).await;
+        worker
+            .fail(held, codes::circuit::CEREMONY_MISSING.code, false)
+            .await;
         assert_eq!(node.task(1).phase(), TaskPhase::Queued);
         node.clock.pass(Duration::from_millis(CEREMONY_WAIT_MS + 1));
     }
-    refuse_next(&mut worker, codes::CEREMONY_MISSING).await;
+    refuse_next(&mut worker, codes::circuit::CEREMONY_MISSING.code).await;
     let task = node.task(1);
-    assert_eq!(task.problem().unwrap().code, codes::CEREMONY_MISSING);
+    assert_eq!(
+        task.problem().unwrap().code,
+        codes::circuit::CEREMONY_MISSING.code
+    );
 }
 
 #[tokio::test]
@@ -148,6 +153,9 @@ async fn a_task_fails_at_the_configured_number_of_lost_workers() {
         worker = node.join("w").await;
     }
     let task = node.task(1);
-    assert_eq!(task.problem().unwrap().code, codes::ATTEMPTS_EXHAUSTED);
+    assert_eq!(
+        task.problem().unwrap().code,
+        codes::task::ATTEMPTS_EXHAUSTED.code
+    );
     assert_eq!((task.attempts.len(), task.strikes), (4, 0));
 }

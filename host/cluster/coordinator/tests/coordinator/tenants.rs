@@ -1,5 +1,6 @@
 //! What the leader keeps of a tenant's work: the cause of a sealed failure, and the size of a circuit.
 
+use aureole_ledger::codes;
 use aureole_ledger::commands::{RaiseLevel, RecordCircuitSize, RegisterCircuit};
 use aureole_ledger::limits::EVICTABLE_BYTES_MAX;
 use aureole_ledger::{CircuitId, Digest, LEVEL, Problem, TaskId, TaskRecord, TenantId};
@@ -45,7 +46,7 @@ async fn only_the_key_of_a_sealed_task_opens_the_cause_of_its_failure_and_all_ca
         let cause: Problem = serde_json::from_slice(cause.expose()).unwrap();
         assert_eq!(
             cause,
-            Problem::new("input.invalid", detail).at("/ASSERTION")
+            Problem::new(codes::witness::INPUT_INVALID, detail).at("/ASSERTION")
         );
         sizes.push(sealed.len());
     }

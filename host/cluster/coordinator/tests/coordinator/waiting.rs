@@ -168,7 +168,7 @@ async fn waiting_tasks_fail_with_an_event_if_their_circuits_key_is_revoked() {
     });
     take(&node, complete).await;
     let problem = node.task(6).problem().unwrap().clone();
-    assert_eq!(problem.code, codes::VERIFYING_KEY_REVOKED);
+    assert_eq!(problem.code, codes::verifying_key::REVOKED);
     let mut seen = Vec::new();
     while let Ok(event) = events.try_recv() {
         seen.push(event);

@@ -154,7 +154,7 @@ async fn a_copied_proof_counts_as_one_that_does_not_verify() {
     let _ = node.submit(2).await;
     let second = attempt_of(&worker.lease().await);
     let refused = worker.prove(&node, second, &copied).await.unwrap();
-    assert_eq!(refused.code, codes::PROOF_INVALID);
+    assert_eq!(refused.code, codes::proof::INVALID);
     assert!(refused.detail.contains("tsk_0101"), "{}", refused.detail);
     let status = node.coordinator.workers().remove(0);
     assert_eq!(status.distrust.invalid_proofs, 1);
@@ -179,7 +179,7 @@ async fn of_two_tasks_that_get_the_same_proof_at_once_one_has_it() {
         (None, Some(refused)) | (Some(refused), None) => refused,
         answers => panic!("exactly one is refused: {answers:?}"),
     };
-    assert_eq!(refused.code, codes::PROOF_INVALID);
+    assert_eq!(refused.code, codes::proof::INVALID);
     let done = [1, 2].map(|task| node.task(task).phase() == TaskPhase::Done);
     assert_ne!(done[0], done[1]);
 }
@@ -230,7 +230,7 @@ async fn an_inspection_that_outgrows_every_worker_is_refused_with_the_figures() 
     node.clock.pass(Duration::from_secs(4));
     let task = node.until(1, |task| task.is_finished()).await;
     let problem = task.problem().unwrap();
-    assert_eq!(problem.code, codes::CIRCUIT_TOO_LARGE);
+    assert_eq!(problem.code, codes::circuit::TOO_LARGE_FOR_WORKERS);
     for figure in [MEMORY, 3 * MEMORY] {
         assert!(problem.detail.contains(&figure.to_string()), "{problem:?}");
     }
@@ -288,7 +288,10 @@ async fn an_inspection_does_not_wait_for_ever_for_a_worker_that_left() {
     let (node, _small) = left_by_the_large_one().await;
     node.clock.pass(Duration::from_secs(60));
     let task = node.until(1, |task| task.is_finished()).await;
-    assert_eq!(task.problem().unwrap().code, codes::CIRCUIT_TOO_LARGE);
+    assert_eq!(
+        task.problem().unwrap().code,
+        codes::circuit::TOO_LARGE_FOR_WORKERS
+    );
 }
 
 #[tokio::test]
@@ -441,7 +444,7 @@ async fn invalid_proofs_of_the_own_prover_are_made_again_with_stock_and_cost_no_
         for _ in 0..2 {
             let reply = own_invalid(&node, &mut worker, &held, task).await;
             assert!(reply.prove_with_stock);
-            assert_eq!(reply.refused.unwrap().code, codes::PROOF_INVALID);
+            assert_eq!(reply.refused.unwrap().code, codes::proof::INVALID);
         }
         assert_eq!(worker.prove(&node, held, PROOF).await, None);
         assert_eq!(node.task(task).attempts.len(), 1);

@@ -2,6 +2,7 @@
 
 use aureole_api::ceremony::{MEMBER, default_over, for_plugin, is_name};
 use aureole_ir::{Backend, Circuit};
+use aureole_ledger::codes;
 use serde_json::Value;
 
 use crate::problem::{Problem, clean_problem_at};
@@ -28,7 +29,7 @@ pub(super) fn put(circuit: &mut Circuit, name: Option<Value>) -> Result<(), Prob
         (_, None) => "is only for circuits over BN254, and for circom's: leave it out",
     };
     Err(clean_problem_at(
-        "params.invalid",
+        codes::circuit::PARAMS_INVALID,
         detail,
         Some(&format!("/{MEMBER}")),
     ))

@@ -14,7 +14,7 @@ use crate::capacity::cores;
 use crate::frame::Blobs;
 use crate::limits::COMPILE_THREADS;
 use crate::message::{Reply, Request};
-use crate::problem::clean_problem;
+use crate::problem::library_problem;
 
 pub(super) struct Compiler {
     limits: Limits,
@@ -50,7 +50,7 @@ impl Service for Compiler {
             Err(error) if error.is_retryable() => plain(Reply::Failed {
                 detail: error.to_string(),
             }),
-            Err(error) => plain(Reply::Refused(clean_problem(error.code(), &error))),
+            Err(error) => plain(Reply::Refused(library_problem(error.code(), &error, None))),
         }
     }
 }

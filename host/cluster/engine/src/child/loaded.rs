@@ -3,6 +3,7 @@
 use std::ops::Deref;
 
 use aureole_ir::{Backend, CheckedCircuit, Limits, Phases};
+use aureole_ledger::codes;
 use aureole_prover::Checker;
 
 use crate::frame::Blobs;
@@ -85,7 +86,7 @@ impl Deref for Loaded {
 }
 
 fn refused(detail: String) -> Reply {
-    Reply::Refused(Problem::new("circuit.together", detail))
+    Reply::Refused(Problem::new(codes::circuit::TOGETHER, detail))
 }
 
 /// The parts of a circuit that have arrived so far.

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use aureole_ir::{Annotations, CheckedCircuit, Circuit};
+use aureole_ledger::codes;
 use aureole_prover::{
     Backend, Backends, Checker, CircuitReport, Cost, KeyDigest, StoredKey, check, circuit_limits,
     explain, key_cells,
@@ -34,7 +35,7 @@ use crate::frame::Blobs;
 use crate::gpus::GpuSettings;
 use crate::limits::{LOADED_CIRCUITS_BYTES, LOADED_CIRCUITS_MAX, VERIFIER_CIRCUITS_PART};
 use crate::message::{CircuitLimits, Key, Prepared, Reply, Request, Size, Usage};
-use crate::problem::{Problem, clean_problem};
+use crate::problem::{Problem, library_problem};
 use crate::together;
 
 pub(super) struct Prover {
@@ -278,7 +279,7 @@ impl Prover {
         let circuit = Circuit::decode(single).map_err(|error| malformed(&error))?;
         let circuit = circuit
             .check(&limits)
-            .map_err(|refusal| Reply::Refused(clean_problem(refusal.code, &refusal)))?;
+            .map_err(|refusal| Reply::Refused(library_problem(refusal.code, &refusal, None)))?;
         let digest = match inputs {
             None => Digest::from_bytes(circuit.digest().0),
             Some(_) => Digest::of(bytes),
@@ -422,14 +423,14 @@ impl Prover {
             let backend = circuit.circuit().backend;
             let (code, reason) = match backend.transcript() {
                 Some(_) => (
-                    "circuit.no_contract",
+                    codes::circuit::NO_CONTRACT,
                     format!(
                         "it is for {}, and contracts need the Keccak transcript over BN254",
                         backend.name()
                     ),
                 ),
                 None => (
-                    "circuit.backend",
+                    codes::circuit::BACKEND,
                     "its plugin is not for Ethereum".to_owned(),
                 ),
             };

@@ -8,6 +8,7 @@ use std::path::Path;
 use std::str;
 
 use aureole_ir::FieldElement;
+use aureole_ledger::codes;
 use aureole_runtime::{
     CacheError, Call, CodeCache, Error, Failure, Handed, Limits, LogLevel, Plugin, Sandbox, Taker,
     Trusted,
@@ -21,7 +22,7 @@ use crate::frame::Blobs;
 use crate::lent::{LENT_BYTES_MIN, Preallocation, SharedFile, SharedMemorySlices};
 use crate::limits::{LOADED_PLUGINS_BYTES, LOADED_PLUGINS_MAX, PLUGIN_LOG_LINES};
 use crate::message::{Key, Reply, Request};
-use crate::problem::{Problem, clean_problem_at};
+use crate::problem::{Problem, library_problem};
 
 pub(super) struct Plugins {
     sandbox: Sandbox,
@@ -126,7 +127,7 @@ impl Plugins {
                 let [params] = take(blobs)?;
                 let plugin = self.plugin(*component)?;
                 let mut call = self
-                    .note_printed(plugin.circuit(text(&params, "params")?))
+                    .note_printed(plugin.circuit(text(&params, codes::circuit::PARAMS_INVALID)?))
                     .map_err(|e| failure(&e))?;
                 super::ceremony::put(&mut call.value, named).map_err(Reply::Refused)?;
                 Ok(made(&call, call.value.encode(), Privacy::Public))
@@ -135,7 +136,7 @@ impl Plugins {
                 let [params] = take(blobs)?;
                 let call = self
                     .plugin(*component)?
-                    .annotated_circuit(text(&params, "params")?);
+                    .annotated_circuit(text(&params, codes::circuit::PARAMS_INVALID)?);
                 let call = call.map_err(|e| failure(&e))?;
                 let (names, mut circuit) = call.value;
                 super::ceremony::put(&mut circuit, named).map_err(Reply::Refused)?;
@@ -148,7 +149,7 @@ impl Plugins {
                 let [params] = take(blobs)?;
                 let plugin = self.plugin(*component)?;
                 let call = plugin
-                    .annotate(text(&params, "params")?)
+                    .annotate(text(&params, codes::circuit::PARAMS_INVALID)?)
                     .map_err(|e| failure(&e))?;
                 Ok(made(&call, call.value.encode(), Privacy::Public))
             }
@@ -158,7 +159,7 @@ impl Plugins {
                 let [params] = take(blobs)?;
                 let plugin = self.plugin(*component)?;
                 let call = plugin
-                    .annotate(text(&params, "params")?)
+                    .annotate(text(&params, codes::circuit::PARAMS_INVALID)?)
                     .map_err(|e| failure(&e))?;
                 let regions = serde_json::to_vec(&largest(&call.value));
                 let regions = regions.map_err(|error| Reply::Failed {
@@ -183,8 +184,8 @@ impl Plugins {
                     }
                     _ => None,
                 };
-                let result = text(&params, "params")
-                    .and_then(|params| Ok((params, text(&input, "input")?)))
+                let result = text(&params, codes::circuit::PARAMS_INVALID)
+                    .and_then(|params| Ok((params, text(&input, codes::witness::INPUT_INVALID)?)))
                     .and_then(|(params, input)| {
                         self.note_printed(plugin.witness_to(params, input, taker(place.clone())))
                             .map_err(|error| self.private_failure(error))
@@ -223,7 +224,7 @@ impl Plugins {
     ) -> Result<(Reply, Blobs), Reply> {
         let [params] = take(blobs)?;
         let plugin = self.plugin(component)?;
-        let call = plugin.cell_names(text(&params, "params")?, cells);
+        let call = plugin.cell_names(text(&params, codes::circuit::PARAMS_INVALID)?, cells);
         let call = call.map_err(|error| failure(&error))?;
         let names = serde_json::to_vec(&call.value).unwrap_or_default();
         Ok(made(&call, names, Privacy::Public))
@@ -232,7 +233,10 @@ impl Plugins {
     fn layout_difference(&mut self, component: Key, blobs: Blobs) -> Result<(Reply, Blobs), Reply> {
         let [params, input] = take(blobs)?;
         let plugin = self.plugin(component)?;
-        let call = plugin.layout_difference(text(&params, "params")?, text(&input, "input")?);
+        let call = plugin.layout_difference(
+            text(&params, codes::circuit::PARAMS_INVALID)?,
+            text(&input, codes::witness::INPUT_INVALID)?,
+        );
         wipe(vec![input]);
         let call = call.map_err(|error| self.private_failure(error))?;
         let difference = call.value.clone().unwrap_or_default();
@@ -247,8 +251,8 @@ impl Plugins {
         let challenges = challenges.as_chunks::<32>().0.iter().copied();
         let challenges: Vec<_> = challenges.map(FieldElement).collect();
         let call = self.plugin(component)?.second_phase(
-            text(params, "params")?,
-            text(input, "input")?,
+            text(params, codes::circuit::PARAMS_INVALID)?,
+            text(input, codes::witness::INPUT_INVALID)?,
             &challenges,
         );
         let mut call = self
@@ -348,10 +352,10 @@ fn log<T>(call: &Call<T>, privacy: Privacy) -> Vec<String> {
     }
 }
 
-fn text<'a>(bytes: &'a [u8], what: &str) -> Result<&'a str, Reply> {
+fn text(bytes: &[u8], code: codes::Code) -> Result<&str, Reply> {
     str::from_utf8(bytes).map_err(|error| {
         let detail = format!("not UTF-8 after byte {}", error.valid_up_to());
-        Reply::Refused(Problem::new(format!("{what}.invalid"), detail))
+        Reply::Refused(Problem::new(code, detail))
     })
 }
 
@@ -377,5 +381,5 @@ fn refusal(error: &Error) -> Reply {
             detail: error.to_string(),
         };
     }
-    Reply::Refused(clean_problem_at(error.code(), error, error.path()))
+    Reply::Refused(library_problem(error.code(), error, error.path()))
 }

@@ -9,7 +9,7 @@ use super::take;
 use crate::frame::Blobs;
 use crate::lent::{ReceivedBytes, SharedMemorySlices};
 use crate::message::{Reply, Request};
-use crate::problem::clean_problem;
+use crate::problem::library_problem;
 
 /// Decodes a witness from the request or from shared memory, and wipes copies of its bytes. Its shape is not checked.
 pub(super) fn receive(
@@ -84,7 +84,7 @@ pub(super) fn both_phases(
     let mut second = receive(None, blobs)?;
     let joined = circuit.join_phases(first, &second);
     wipe_witness(&mut second);
-    joined.map_err(|refusal| Reply::Refused(clean_problem(refusal.code, &refusal)))
+    joined.map_err(|refusal| Reply::Refused(library_problem(refusal.code, &refusal, None)))
 }
 
 /// Checks a witness with `check`, and wipes it. Challenges take their placeholder values.
@@ -110,7 +110,9 @@ pub(super) fn judge(
 pub(super) fn unsatisfied_reply(unsatisfied: Unsatisfied) -> Reply {
     match unsatisfied.failures.first().map(|failure| &failure.fault) {
         // The plugin is to blame, not the input.
-        Some(Fault::Malformed { code, detail }) => Reply::Refused(clean_problem(code, detail)),
+        Some(Fault::Malformed { code, detail }) => {
+            Reply::Refused(library_problem(code, detail, None))
+        }
         _ => Reply::Unsatisfied(Box::new(unsatisfied)),
     }
 }

@@ -9,6 +9,7 @@
 
 use std::time::Duration;
 
+use aureole_ledger::codes;
 use aureole_store::Digest;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
@@ -156,7 +157,7 @@ impl SecondRun {
         let detail = "the circuit's layout changes from call to call, so no proof fits its key: it may follow the \
                       order of a `HashMap` or `HashSet`, or a value that outlives the circuit; use a `BTreeMap` or a `Vec`";
         Err(Error::Refused(Problem::new(
-            "plugin.nondeterministic",
+            codes::plugin::NONDETERMINISTIC,
             detail,
         )))
     }

@@ -82,7 +82,7 @@ impl State {
                     task: attempt.task,
                     attempt: attempt.attempt,
                     worker: worker.clone(),
-                    problem: Problem::new(codes::HANDED_BACK, detail.clone()),
+                    problem: Problem::new(codes::task::HANDED_BACK, detail.clone()),
                     retryable: true,
                     now,
                     processor_ms: None,

@@ -3,6 +3,7 @@
 //! From level 9 on, the tenant pays for all the time that its failed or stopped work took, and its
 //! quota pays nothing for the cluster's faults. Before, each attempt cost its estimate at most.
 
+use crate::codes::{Code, Family};
 use crate::limits::ATTEMPT_MS_MIN;
 use crate::{AttemptRef, Lease, Millis, Problem, State, codes};
 
@@ -11,10 +12,10 @@ pub(super) const CHARGES_LEVEL: u32 = 9;
 
 /// Failures that another attempt may avoid, but that a plugin or an input can cause at will. Commands
 /// depend on this list, so a change needs a new level.
-const CAUSED_BY_TASK: [&str; 3] = [
-    "task.timeout",
-    "task.prover_crashed",
-    "task.sandbox_crashed",
+const CAUSED_BY_TASK: [Code; 3] = [
+    codes::task::TIMEOUT,
+    codes::task::PROVER_CRASHED,
+    codes::task::SANDBOX_CRASHED,
 ];
 
 /// How an attempt without a result is charged.
@@ -54,8 +55,8 @@ impl Charge {
     pub(super) fn of_failure(problem: &Problem, retryable: bool, processor_ms: u64) -> Self {
         let code = problem.code.as_str();
         let is_tenants = match retryable {
-            true => CAUSED_BY_TASK.contains(&code) || code.starts_with("plugin."),
-            false => code != codes::INPUT_LOST && !code.starts_with("node."),
+            true => codes::is_among(code, &CAUSED_BY_TASK) || Family::PLUGIN.has(code),
+            false => code != codes::task::INPUT_LOST && !Family::NODE.has(code),
         };
         match is_tenants {
             true => Self::Full { processor_ms },

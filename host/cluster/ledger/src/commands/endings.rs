@@ -165,13 +165,13 @@ impl FailAttempt {
             });
         }
         let is_outage = state.level() >= Outage::LEVEL && Outage::of(&self.problem).is_some();
-        let cost = match (self.retryable, self.problem.code.as_str()) {
-            (true, codes::HANDED_BACK) => Cost::Return,
-            (true, _) if is_outage => Cost::Outage,
-            (true, _) => Cost::Strike,
-            (false, _) => Cost::Final,
+        let cost = match self.retryable {
+            true if self.problem.code == codes::task::HANDED_BACK => Cost::Return,
+            true if is_outage => Cost::Outage,
+            true => Cost::Strike,
+            false => Cost::Final,
         };
-        if self.problem.code == codes::PROOF_INVALID {
+        if self.problem.code == codes::proof::INVALID {
             state.count_invalid(&self.worker, self.now);
         }
         let charge = match cost {
@@ -221,17 +221,17 @@ impl ExpireLease {
         let (cost, code, detail) = match self.reason {
             Expiry::Deadline => (
                 cost_of_lost_worker,
-                codes::LEASE_EXPIRED,
+                codes::task::LEASE_EXPIRED,
                 format!("worker {worker} was not heard of before the lease ended"),
             ),
             Expiry::WorkerRestarted => (
                 cost_of_lost_worker,
-                codes::WORKER_RESTARTED,
+                codes::task::WORKER_RESTARTED,
                 format!("worker {worker} came back without the attempt"),
             ),
             Expiry::NodeRestarted => (
                 Cost::Return,
-                codes::NODE_RESTARTED,
+                codes::task::NODE_RESTARTED,
                 format!(
                     "worker {worker} came back without the attempt after the leader had changed or \
                      was restarted"
@@ -256,7 +256,7 @@ impl ExpireTask {
         let where_it_was = if stop.is_empty() { "queued" } else { "running" };
         let detail =
             format!("the task was still {where_it_was} when its deadline passed at {deadline} ms");
-        let problem = Problem::new(codes::DEADLINE, detail);
+        let problem = Problem::new(codes::task::DEADLINE, detail);
         state.finish_task(&self.task, TaskState::Failed(problem), self.now);
         Ok(Outcome::TaskExpired { stop })
     }
@@ -279,7 +279,7 @@ impl RefuseTask {
              largest worker has {largest}: make the circuit smaller, or start a larger worker and \
              send it again"
         );
-        let problem = Problem::new(codes::CIRCUIT_TOO_LARGE, detail);
+        let problem = Problem::new(codes::circuit::TOO_LARGE_FOR_WORKERS, detail);
         state.fail_for_good(id, &problem, self.now);
         Ok(Outcome::TaskRefused)
     }
@@ -335,7 +335,7 @@ impl State {
         });
         let Some(verdict) = verdict else {
             if let TaskKind::PrepareCircuit { circuit } = kind
-                && problem.code != codes::KEY_UNCONFIRMED
+                && problem.code != codes::task::KEY_UNCONFIRMED
             {
                 self.close_offer(&circuit, None, now);
             }
@@ -436,7 +436,7 @@ fn exhausted(strikes: u32, returns: u32, last: &Problem) -> Option<Problem> {
     } else {
         return None;
     };
-    let problem = Problem::new(codes::ATTEMPTS_EXHAUSTED, detail);
+    let problem = Problem::new(codes::task::ATTEMPTS_EXHAUSTED, detail);
     Some(match &last.path {
         Some(path) => problem.at(path.clone()),
         None => problem,
@@ -450,7 +450,7 @@ fn lost(losses: u32, last: &Problem) -> Problem {
          again; operators raise the limit with `losses_max` in [worker]",
         last.code, last.detail
     );
-    Problem::new(codes::ATTEMPTS_EXHAUSTED, detail)
+    Problem::new(codes::task::ATTEMPTS_EXHAUSTED, detail)
 }
 
 /// Returns the back-off, which doubles with each failure. `None` if there were no failures.

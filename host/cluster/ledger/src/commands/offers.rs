@@ -75,7 +75,7 @@ impl State {
         };
         let is_in_doubt = self.level() >= DOUBT_LEVEL
             && self.offer_for(kind).is_some()
-            && !problem.code.starts_with("input.");
+            && !codes::Family::INPUT.has(&problem.code);
         if is_in_doubt {
             self.close_offer(circuit, None, now);
         }
@@ -97,7 +97,10 @@ impl State {
         if confirmed.map(key) == Some(key(&offer.facts)) {
             return;
         }
-        let problem = Problem::new(codes::HANDED_BACK, "the circuit's key was not confirmed");
+        let problem = Problem::new(
+            codes::task::HANDED_BACK,
+            "the circuit's key was not confirmed",
+        );
         for id in proofs {
             for attempt in self.task(&id).map(TaskRecord::running).unwrap_or_default() {
                 self.take_back(attempt, &problem, now);

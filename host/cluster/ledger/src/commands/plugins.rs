@@ -171,18 +171,18 @@ impl State {
         };
         if !is_name(name) {
             let detail = "the plugin's name must have 1 to 63 of the characters a-z 0-9 -";
-            return Err(Problem::new(codes::PLUGIN_NAME, detail));
+            return Err(Problem::new(codes::plugin::NAME, detail));
         }
         if !is_version(version) {
             let detail = "the plugin's version must be a semantic version of at most 64 bytes";
-            return Err(Problem::new(codes::PLUGIN_VERSION, detail));
+            return Err(Problem::new(codes::plugin::VERSION, detail));
         }
         if let Err(owner) = self.claim_for_holders(component, (name.as_str(), version.as_str())) {
             let detail = format!(
                 "{name} {version} is the plugin {owner} already; \
                  give the changed plugin another version"
             );
-            return Err(Problem::new(codes::VERSION_IMMUTABLE, detail));
+            return Err(Problem::new(codes::plugin::VERSION_IMMUTABLE, detail));
         }
         let owners = self.plugin(&component).map(|plugin| &plugin.owners);
         let meanings = self.meanings(Some(name), owners.into_iter().flat_map(|it| it.keys()));

@@ -150,7 +150,7 @@ impl RetirePlugin {
             return Ok(Outcome::PluginRetired { stop: Vec::new() });
         };
         let stop = task.running();
-        let problem = Problem::new(codes::PLUGIN_RETIRED, "the plugin was retired");
+        let problem = Problem::new(codes::plugin::RETIRED, "the plugin was retired");
         state.finish_task(&inspection, TaskState::Failed(problem), now);
         Ok(Outcome::PluginRetired { stop })
     }

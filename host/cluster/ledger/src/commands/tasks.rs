@@ -173,7 +173,7 @@ impl CancelTask {
             return Err(Refusal::NotCancellable(id));
         }
         let stop = task.running();
-        let problem = Problem::new(codes::CANCELLED, "the task was cancelled");
+        let problem = Problem::new(codes::task::CANCELLED, "the task was cancelled");
         for attempt in &stop {
             state.settle_attempt(*attempt, Charge::DURATION, now);
             state.end_attempt_record(*attempt, Some(problem.clone()), now);
@@ -318,7 +318,7 @@ impl State {
             {
                 attempt.ended_at = Some(now);
                 attempt.problem = Some(Problem::new(
-                    codes::SUPERSEDED,
+                    codes::task::SUPERSEDED,
                     "the task ended while this attempt was running",
                 ));
             }

@@ -205,7 +205,7 @@ impl State {
             .revocation(key)
             .map_or_else(String::new, |revocation| revocation.reason.clone());
         let detail = format!("the key {key} is revoked: {reason}");
-        let problem = Problem::new(codes::VERIFYING_KEY_REVOKED, detail);
+        let problem = Problem::new(codes::verifying_key::REVOKED, detail);
         for task in tasks {
             self.finish_task(task, TaskState::Failed(problem.clone()), now);
         }

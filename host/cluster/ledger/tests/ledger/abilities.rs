@@ -53,7 +53,7 @@ fn refuse(ledger: &mut Ledger, by: &str, code: &str) {
         task: attempt.task,
         attempt: attempt.attempt,
         worker: worker(by),
-        problem: Problem::new(code, "not here"),
+        problem: Problem::named(code, "not here"),
         needed_bytes: 0,
         now: ledger.now,
     }));
@@ -117,10 +117,10 @@ fn a_refused_upload_goes_to_the_worker_that_can_do_more() {
     };
     for (code, workers) in [
         (
-            codes::BACKEND,
+            codes::circuit::BACKEND.code,
             [without_kzg("a"), without_kzg("b"), full("z")],
         ),
-        (codes::K, [full("a"), full("b"), up_to(16, "z")]),
+        (codes::ir::K.code, [full("a"), full("b"), up_to(16, "z")]),
         ("plugin.world_mismatch", [full("a"), full("b"), newer]),
     ] {
         let mut ledger = uploaded();
@@ -153,12 +153,16 @@ fn a_refused_input_is_final_whatever_other_workers_can_do() {
 fn a_proof_that_the_only_worker_refuses_waits_and_is_tried_later() {
     let mut ledger = Ledger::with_proof();
     let only = [full("a")];
-    assert!(is_retried(&ledger, codes::CEREMONY_MISSING, &only));
-    refuse(&mut ledger, "a", codes::CEREMONY_MISSING);
+    assert!(is_retried(
+        &ledger,
+        codes::circuit::CEREMONY_MISSING.code,
+        &only
+    ));
+    refuse(&mut ledger, "a", codes::circuit::CEREMONY_MISSING.code);
     assert_eq!(placed(&ledger, &only, &UNKNOWN), []);
     let told = explain(&ledger.state, ledger.now, &task_id(1), &only, &UNKNOWN);
     let lacks = [UnmetRequirement::Refusal(
-        codes::CEREMONY_MISSING.to_owned(),
+        codes::circuit::CEREMONY_MISSING.code.to_owned(),
     )]
     .into();
     assert_eq!(told.unwrap().wait, Wait::AbleWorker { lacks });
@@ -173,7 +177,7 @@ fn a_proof_that_the_only_worker_refuses_waits_and_is_tried_later() {
 fn an_upload_without_parameters_gives_them_time_to_arrive() {
     let mut ledger = uploaded();
     let workers = [full("a"), full("b")];
-    refuse(&mut ledger, "a", codes::CEREMONY_MISSING);
+    refuse(&mut ledger, "a", codes::circuit::CEREMONY_MISSING.code);
     assert_eq!(ledger.plan_on(&workers), []);
     ledger.now += CEREMONY_WAIT_MS;
     assert_eq!(ledger.run(&workers).len(), 1);

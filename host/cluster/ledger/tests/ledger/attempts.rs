@@ -184,7 +184,7 @@ fn three_lost_attempts_end_a_task_with_what_was_seen() {
     }
     let task = ledger.task(task_id(1));
     let problem = task.problem().unwrap();
-    assert_eq!(problem.code, codes::ATTEMPTS_EXHAUSTED);
+    assert_eq!(problem.code, codes::task::ATTEMPTS_EXHAUSTED);
     assert!(
         problem.detail.contains("worker.crashed: it went wrong"),
         "{}",
@@ -238,7 +238,7 @@ fn a_lease_handed_back_is_no_strike() {
     let mut ledger = Ledger::with_proof();
     for _ in 0..ATTEMPTS_MAX + 2 {
         let attempt = ledger.lease(1, "w");
-        assert!(ledger.fail(attempt, "w", codes::HANDED_BACK, true));
+        assert!(ledger.fail(attempt, "w", codes::task::HANDED_BACK.code, true));
         assert_eq!(
             ledger.planned(&[("w", 1)]),
             [task_id(1)],
@@ -253,11 +253,11 @@ fn a_lease_that_is_handed_back_again_and_again_waits_longer_each_time() {
     let mut ledger = Ledger::with_proof();
     for _ in 0..RETURNS_AT_ONCE {
         let attempt = ledger.lease(1, "w");
-        assert!(ledger.fail(attempt, "w", codes::HANDED_BACK, true));
+        assert!(ledger.fail(attempt, "w", codes::task::HANDED_BACK.code, true));
     }
     for wait in [BACKOFF_FIRST_MS, 2 * BACKOFF_FIRST_MS] {
         let attempt = ledger.lease(1, "w");
-        assert!(ledger.fail(attempt, "w", codes::HANDED_BACK, true));
+        assert!(ledger.fail(attempt, "w", codes::task::HANDED_BACK.code, true));
         ledger.now += wait - 1;
         assert!(ledger.planned(&[("w", 1)]).is_empty(), "it waits {wait} ms");
         ledger.now += 1;
@@ -294,7 +294,10 @@ fn a_restart_of_the_whole_node_is_no_strike_and_a_restarted_worker_is() {
         .iter()
         .map(|a| a.problem.as_ref().unwrap().code.clone())
         .collect();
-    assert_eq!(seen, [codes::NODE_RESTARTED, codes::WORKER_RESTARTED]);
+    assert_eq!(
+        seen,
+        [codes::task::NODE_RESTARTED, codes::task::WORKER_RESTARTED]
+    );
 }
 
 #[test]
@@ -303,11 +306,14 @@ fn endless_returns_end_a_task_and_its_record_stays_small() {
     for number in 1..=RETURNS_MAX {
         ledger.now += BACKOFF_MAX_MS;
         let attempt = ledger.lease(1, "w");
-        let requeued = ledger.fail(attempt, "w", codes::HANDED_BACK, true);
+        let requeued = ledger.fail(attempt, "w", codes::task::HANDED_BACK.code, true);
         assert_eq!(requeued, number < RETURNS_MAX);
     }
     let task = ledger.task(task_id(1));
-    assert_eq!(task.problem().unwrap().code, codes::ATTEMPTS_EXHAUSTED);
+    assert_eq!(
+        task.problem().unwrap().code,
+        codes::task::ATTEMPTS_EXHAUSTED
+    );
     assert_eq!(task.attempts.len(), ATTEMPT_RECORDS_MAX);
     assert_eq!(task.attempts.last().unwrap().attempt, RETURNS_MAX);
 }
@@ -323,7 +329,7 @@ fn an_expiry_needs_a_lease() {
     };
     assert_eq!(ledger.refusal(&command), stale);
     let attempt = ledger.lease(1, "w");
-    ledger.fail(attempt, "w", codes::HANDED_BACK, true);
+    ledger.fail(attempt, "w", codes::task::HANDED_BACK.code, true);
     let command = ledger.expire_command(attempt, Expiry::Deadline);
     assert_eq!(ledger.refusal(&command), Refusal::NotLeased(task_id(1)));
 }

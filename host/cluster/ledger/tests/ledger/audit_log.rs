@@ -81,7 +81,7 @@ fn without_an_archive_the_oldest_acts_are_forgotten_at_a_bound() {
 fn revoking_a_key_and_trusting_a_worker_are_audited_once() {
     let mut ledger = Ledger::with_proof();
     let attempt = ledger.lease(1, "liar");
-    let _ = ledger.fail(attempt, "liar", codes::PROOF_INVALID, true);
+    let _ = ledger.fail(attempt, "liar", codes::proof::INVALID.code, true);
     let trust = Command::from(TrustWorker {
         worker: worker("liar"),
         actor: "operator".to_owned(),

@@ -94,7 +94,7 @@ fn the_time_of_a_failed_task_is_kept_apart_and_counts_once() {
 fn a_cancelled_task_has_no_time() {
     let mut ledger = counting();
     let attempt = ledger.lease(1, "w");
-    assert!(ledger.fail(attempt, "w", codes::HANDED_BACK, true));
+    assert!(ledger.fail(attempt, "w", codes::task::HANDED_BACK.code, true));
     ledger.lease(1, "w");
     let _ = ledger.apply(&ledger.cancel_command(1));
     let row = row(&ledger, 0);

@@ -67,7 +67,10 @@ fn a_revoked_workers_task_goes_to_another_without_a_strike_also_after_a_restart(
 
     let task = ledger.task(task_id(1));
     let problem = task.attempts[0].problem.as_ref().unwrap();
-    assert_eq!((task.strikes, &*problem.code), (0, codes::HANDED_BACK));
+    assert_eq!(
+        (task.strikes, &*problem.code),
+        (0, codes::task::HANDED_BACK.code)
+    );
     assert_eq!(ledger.planned(&[("copy", 1), ("other-name", 1)]), []);
     assert_eq!(ledger.planned(&[("honest", 1)]), [task_id(1)]);
     let planned_before = ledger.lease_command(1, 2, "copy");

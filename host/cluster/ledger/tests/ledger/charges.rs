@@ -70,7 +70,7 @@ fn an_attempt_that_is_handed_back_or_cancelled_at_once_costs_nothing() {
     let (mut ledger, _, before) = with_proofs(&[1]);
     let attempt = ledger.lease(1, "w");
     assert!(core_ms(&ledger) > before);
-    assert!(ledger.fail(attempt, "w", codes::HANDED_BACK, true));
+    assert!(ledger.fail(attempt, "w", codes::task::HANDED_BACK.code, true));
     assert_eq!(core_ms(&ledger), before);
     let attempt = ledger.lease(1, "w");
     let restarted = ledger.expire_command(attempt, Expiry::NodeRestarted);
@@ -92,7 +92,7 @@ fn an_attempt_without_a_result_costs_what_it_took_and_never_more_than_its_charge
     let charge = core_ms(&ledger) - before;
     assert!(charge > 3);
     ledger.now += 3;
-    assert!(ledger.fail(attempt, "w", codes::HANDED_BACK, true));
+    assert!(ledger.fail(attempt, "w", codes::task::HANDED_BACK.code, true));
     assert_eq!(core_ms(&ledger), before + 3);
     let attempt = ledger.lease(1, "w");
     ledger.now += 2 * charge;
@@ -158,7 +158,7 @@ fn settled_usage_never_decreases() {
     ledger.now += 2;
     complete(&mut ledger, second, "b", 1);
     assert_eq!(settled(&ledger), before + 2 + 1);
-    assert!(ledger.fail(back, "c", codes::HANDED_BACK, true));
+    assert!(ledger.fail(back, "c", codes::task::HANDED_BACK.code, true));
     assert_eq!(settled(&ledger), before + 2 + 1 + 2);
     let cancel = ledger.cancel_command(3);
     let _ = ledger.apply(&cancel);

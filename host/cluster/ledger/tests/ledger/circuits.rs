@@ -48,7 +48,7 @@ fn a_plugin_must_be_ready() {
     let attempt = ledger.lease(2, "w");
     ledger.fail(attempt, "w", "plugin.trap", false);
     let plugin = digest("component");
-    let problem = Problem::new("plugin.trap", "it went wrong");
+    let problem = Problem::new(codes::plugin::TRAP, "it went wrong");
     assert_eq!(
         ledger.refusal(&command),
         Refusal::PluginRejected { plugin, problem }
@@ -94,7 +94,7 @@ fn a_rejected_circuit_fails_its_waiting_tasks_and_refuses_new_ones() {
     assert_eq!(ledger.state.waiting_for(&circuit), [task_id(2), task_id(3)]);
     let attempt = ledger.lease(1, "w");
     ledger.fail(attempt, "w", "ir.k", false);
-    let problem = Problem::new("ir.k", "it went wrong");
+    let problem = Problem::new(codes::ir::K, "it went wrong");
     for task in [2, 3] {
         assert_eq!(ledger.task(task_id(task)).problem(), Some(&problem));
         assert_eq!(ledger.task(task_id(task)).finished_at, Some(ledger.now));
@@ -131,7 +131,7 @@ fn preparations_and_inspections_cannot_be_cancelled() {
     let cancel = ledger.cancel_command(1);
     assert_eq!(ledger.refusal(&cancel), Refusal::NotCancellable(task_id(1)));
     assert_eq!(ledger.task(task_id(1)).phase(), TaskPhase::Queued);
-    assert_eq!(codes::CANCELLED, "task.cancelled");
+    assert_eq!(codes::task::CANCELLED.code, "task.cancelled");
 }
 
 #[test]

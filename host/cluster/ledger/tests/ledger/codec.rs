@@ -242,7 +242,7 @@ fn a_priority_above_the_highest_is_no_command() {
 
 #[test]
 fn the_largest_real_commands_fit() {
-    let problem = Problem::new("c".repeat(99), "d".repeat(9999)).at("p".repeat(999));
+    let problem = Problem::named("c".repeat(99), "d".repeat(9999)).at("p".repeat(999));
     let timings = [
         Stage::Queue,
         Stage::Compile,

@@ -65,7 +65,7 @@ fn a_task_past_its_deadline_fails_queued_or_running() {
     assert!(ledger.run(&one).is_empty(), "nothing is leased too late");
     for task in [1, 2] {
         let problem = ledger.task(task_id(task)).problem().unwrap();
-        assert_eq!(problem.code, codes::DEADLINE);
+        assert_eq!(problem.code, codes::task::DEADLINE);
     }
     let again = ledger.refusal(&expire_task(&ledger, 1));
     assert!(matches!(again, Refusal::TaskFinished { .. }));
@@ -149,7 +149,7 @@ fn the_first_result_of_two_attempts_wins_and_the_other_is_stopped() {
             .iter()
             .find(|a| a.attempt == loser.attempt.attempt)
             .unwrap();
-        assert_eq!(lost.problem.as_ref().unwrap().code, codes::SUPERSEDED);
+        assert_eq!(lost.problem.as_ref().unwrap().code, codes::task::SUPERSEDED);
         assert_eq!(ledger.state.running_count(), 0);
     }
 }
@@ -272,7 +272,7 @@ fn the_record_of_a_running_attempt_is_kept_when_others_are_dropped() {
     let (mut ledger, first, second) = doubled();
     let mut other = second.attempt;
     for _ in 0..ATTEMPT_RECORDS_MAX + 2 {
-        assert!(ledger.fail(other, "b", codes::HANDED_BACK, true));
+        assert!(ledger.fail(other, "b", codes::task::HANDED_BACK.code, true));
         other.attempt += 1;
         let again = Command::from(LeaseTask {
             task: other.task,

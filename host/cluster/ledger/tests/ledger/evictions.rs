@@ -161,7 +161,7 @@ fn rejected_circuits_go_first_then_the_longest_idle_and_needed_ones_never() {
     assert!(copy.state == ledger.state, "a snapshot forgets alike");
     assert_eq!(known(&ledger, 0..9), [0, 1, 2, 3]);
     let more = register(&ledger, most + 5).into();
-    assert_eq!(ledger.refusal(&more).code(), "quota.circuits");
+    assert_eq!(ledger.refusal(&more).code().code, "quota.circuits");
 }
 
 #[test]
@@ -172,7 +172,7 @@ fn a_tenant_that_junk_locked_out_has_room_again_when_the_level_rises() {
     let most = CIRCUITS_OF_TENANT_MAX;
     add_junk(&mut ledger, 5..most);
     let more = register(&ledger, most).into();
-    assert_eq!(ledger.refusal(&more).code(), "quota.circuits");
+    assert_eq!(ledger.refusal(&more).code().code, "quota.circuits");
     ledger.state = State::decode(&ledger.state.encode().unwrap()).unwrap();
     accept(&mut ledger, RaiseLevel { level: LEVEL });
     assert_eq!(known(&ledger, 0..most).len() as u64, most);
@@ -182,7 +182,7 @@ fn a_tenant_that_junk_locked_out_has_room_again_when_the_level_rises() {
     }
     assert_eq!(known(&ledger, 0..most), [0, 1, 2, 3]);
     let more = register(&ledger, 2 * most).into();
-    assert_eq!(ledger.refusal(&more).code(), "quota.circuits");
+    assert_eq!(ledger.refusal(&more).code().code, "quota.circuits");
 }
 
 #[test]
@@ -218,7 +218,7 @@ fn a_flood_of_large_parameters_stores_a_bounded_amount_and_a_new_circuit_waits_s
     let room = ledger
         .state
         .check_circuit_room(&tenant, &id, MIB, &pending, ledger.now);
-    assert_eq!(room.unwrap_err().code(), "quota.circuits");
+    assert_eq!(room.unwrap_err().code().code, "quota.circuits");
 
     let command = weighed(&ledger, 7_000, MIB);
     accept(&mut ledger, command);
@@ -255,7 +255,7 @@ fn prepared_circuits_count_with_their_size_and_queued_preparations_stop_at_twice
         assert_eq!(known(&ledger, 0..5), Vec::from_iter(left));
     }
     let room = ledger.state.check_preparation_room(&tenant, ledger.now);
-    assert_eq!(room.unwrap_err().code(), "quota.circuits");
+    assert_eq!(room.unwrap_err().code().code, "quota.circuits");
     // A circuit with a stored proof no longer counts.
     prove(&mut ledger, 3, task_id(1));
     assert_eq!(
@@ -352,8 +352,8 @@ fn a_kept_circuit_stays_and_one_that_verified_goes_after_the_unused_ones() {
     let command = register(&ledger, most + 2);
     accept(&mut ledger, command);
     let more = register(&ledger, most + 3).into();
-    assert_eq!(ledger.refusal(&more).code(), "quota.circuits");
+    assert_eq!(ledger.refusal(&more).code().code, "quota.circuits");
     assert_eq!(known(&ledger, 0..4), [0]);
     let unprepared = used(4, true, ledger.now).into();
-    assert_eq!(ledger.refusal(&unprepared).code(), "circuit.unknown");
+    assert_eq!(ledger.refusal(&unprepared).code().code, "circuit.unknown");
 }

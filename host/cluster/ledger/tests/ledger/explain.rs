@@ -129,7 +129,7 @@ fn a_proof_too_large_for_all_workers_is_refused_with_the_figures() {
     );
     let small = [view("a", 1, 1, GIB), view("b", 1, 1, 2 * GIB)];
     let problem = admit(&ledger.state, &circuit, &small, &UNKNOWN).unwrap_err();
-    assert_eq!(problem.code, codes::TOO_LARGE);
+    assert_eq!(problem.code, codes::task::TOO_LARGE_FOR_WORKERS);
     for figure in [9 * GIB, 2 * GIB] {
         assert!(problem.detail.contains(&figure.to_string()), "{problem:?}");
     }

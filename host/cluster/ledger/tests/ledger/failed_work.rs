@@ -144,7 +144,7 @@ fn keys_cost_their_time_also_if_they_are_refused_or_wait_for_a_second_worker() {
             task,
             attempt,
             worker: worker("w"),
-            problem: Problem::new(codes::KEY_UNCONFIRMED, "so"),
+            problem: Problem::new(codes::task::KEY_UNCONFIRMED, "so"),
             needed_bytes: 0,
             now: ledger.now,
         })
@@ -160,9 +160,9 @@ fn a_fault_of_the_cluster_costs_no_quota_and_only_a_turn_in_the_queue() {
         ("node.verifier_failed", true),
         ("node.data_lost", true),
         ("task.worker_failed", true),
-        (codes::HANDED_BACK, true),
-        (codes::PROOF_INVALID, true),
-        (codes::INPUT_LOST, false),
+        (codes::task::HANDED_BACK.code, true),
+        (codes::proof::INVALID.code, true),
+        (codes::task::INPUT_LOST.code, false),
     ] {
         assert_eq!(running().fail(code, retryable), (0, ESTIMATE), "{code}");
     }

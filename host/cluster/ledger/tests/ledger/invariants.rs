@@ -257,8 +257,13 @@ fn commands(ledger: &Ledger, step: &Step) -> Vec<Command> {
             code,
         } => {
             let AttemptRef { task: id, attempt } = attempt(ledger, task, skew);
-            let codes = ["crashed", codes::HANDED_BACK, "final", "too small"];
-            let problem = Problem::new(codes[usize::from(code)], "detail");
+            let codes = [
+                "crashed",
+                codes::task::HANDED_BACK.code,
+                "final",
+                "too small",
+            ];
+            let problem = Problem::named(codes[usize::from(code)], "detail");
             let worker = worker(holder(ledger, task, other));
             if code == 3 {
                 Command::from(OutgrowWorker {

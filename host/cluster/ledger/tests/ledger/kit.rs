@@ -202,7 +202,7 @@ impl Ledger {
         retryable: bool,
     ) -> Command {
         let AttemptRef { task, attempt } = attempt;
-        let problem = Problem::new(code, "it went wrong");
+        let problem = Problem::named(code, "it went wrong");
         Command::from(FailAttempt {
             task,
             attempt,

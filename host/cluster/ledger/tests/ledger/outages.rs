@@ -39,7 +39,7 @@ fn a_task_waits_for_the_storage_until_its_deadline_and_uses_no_quota() {
         }
         assert_eq!(
             ledger.task(task_id(1)).problem().unwrap().code,
-            codes::DEADLINE
+            codes::task::DEADLINE
         );
     }
 }

@@ -21,7 +21,7 @@ fn outgrow(ledger: &Ledger, attempt: AttemptRef, by: &str, needed_bytes: u64) ->
         task,
         attempt,
         worker: worker(by),
-        problem: Problem::new("task.worker_too_small", "it takes more than there is"),
+        problem: Problem::new(codes::task::WORKER_TOO_SMALL, "it takes more than there is"),
         needed_bytes,
         now: ledger.now,
     })
@@ -95,7 +95,10 @@ fn repeated_reports_of_too_little_memory_exhaust_a_tasks_attempts() {
         let _ = ledger.apply(&command);
     }
     let task = ledger.task(task_id(1));
-    assert_eq!(task.problem().unwrap().code, codes::ATTEMPTS_EXHAUSTED);
+    assert_eq!(
+        task.problem().unwrap().code,
+        codes::task::ATTEMPTS_EXHAUSTED
+    );
 }
 
 #[test]
@@ -137,7 +140,7 @@ fn a_task_too_large_for_all_workers_is_refused_with_both_sizes() {
     let task = ledger.task(task_id(1));
     assert_eq!(task.phase(), TaskPhase::Failed);
     let problem = task.problem().unwrap().clone();
-    assert_eq!(problem.code, codes::CIRCUIT_TOO_LARGE);
+    assert_eq!(problem.code, codes::circuit::TOO_LARGE_FOR_WORKERS);
     for figure in [4 * GIB, 2 * GIB] {
         assert!(problem.detail.contains(&figure.to_string()), "{problem:?}");
     }
@@ -177,9 +180,9 @@ fn an_oversized_preparation_rejects_its_circuit_and_fails_its_waiting_tasks() {
     assert!(ledger.run(&[small()]).is_empty());
     let state = &ledger.state.circuit(&circuit).unwrap().state;
     assert!(matches!(state, CircuitState::Rejected(problem)
-        if problem.code == codes::CIRCUIT_TOO_LARGE));
+        if problem.code == codes::circuit::TOO_LARGE_FOR_WORKERS));
     let waiting = ledger.task(task_id(2)).problem().unwrap();
-    assert_eq!(waiting.code, codes::CIRCUIT_TOO_LARGE);
+    assert_eq!(waiting.code, codes::circuit::TOO_LARGE_FOR_WORKERS);
 }
 
 #[test]
@@ -200,9 +203,12 @@ fn a_refusal_needs_a_task_that_waits_for_more_than_there_is() {
             now: 2_000_000,
         })
     };
-    assert_eq!(ledger.refusal(&refuse(4 * GIB)).code(), "task.not_waiting");
+    assert_eq!(
+        ledger.refusal(&refuse(4 * GIB)).code().code,
+        "task.not_waiting"
+    );
     ledger.lease(1, "large");
-    assert_eq!(ledger.refusal(&refuse(GIB)).code(), "task.not_waiting");
+    assert_eq!(ledger.refusal(&refuse(GIB)).code().code, "task.not_waiting");
 }
 
 #[test]
@@ -213,7 +219,7 @@ fn a_task_does_not_wait_for_a_quarantined_worker() {
     for task in 10..13 {
         let _ = ledger.register_plugin(&format!("{task}"), task);
         let attempt = ledger.lease(task, "large");
-        assert!(ledger.fail(attempt, "large", codes::PROOF_INVALID, true));
+        assert!(ledger.fail(attempt, "large", codes::proof::INVALID.code, true));
     }
     assert!(ledger.state.distrust(&worker("large")).is_quarantined());
     let _ = ledger.run(&[small(), large]);

@@ -69,7 +69,7 @@ fn a_name_and_version_belong_to_the_first_bytes() {
     let PluginState::Rejected(problem) = &second.state else {
         panic!("{second:?}")
     };
-    assert_eq!(problem.code, codes::VERSION_IMMUTABLE);
+    assert_eq!(problem.code, codes::plugin::VERSION_IMMUTABLE);
     assert!(
         problem.detail.contains(&digest("first").to_string()),
         "{}",
@@ -86,9 +86,9 @@ fn a_name_and_version_belong_to_the_first_bytes() {
 #[test]
 fn malformed_names_and_versions_reject_the_plugin() {
     for (name, version, code) in [
-        ("../../etc", "1.0.0", codes::PLUGIN_NAME),
-        ("", "1.0.0", codes::PLUGIN_NAME),
-        ("ok", "one", codes::PLUGIN_VERSION),
+        ("../../etc", "1.0.0", codes::plugin::NAME),
+        ("", "1.0.0", codes::plugin::NAME),
+        ("ok", "one", codes::plugin::VERSION),
     ] {
         let mut ledger = Ledger::new();
         ledger.add_plugin("a", name, version, 1);
@@ -143,7 +143,7 @@ fn an_inspection_that_kills_its_workers_rejects_the_plugin() {
     }
     let plugin = ledger.state.plugin(&digest("a")).unwrap();
     assert!(
-        matches!(&plugin.state, PluginState::Rejected(problem) if problem.code == codes::ATTEMPTS_EXHAUSTED)
+        matches!(&plugin.state, PluginState::Rejected(problem) if problem.code == codes::task::ATTEMPTS_EXHAUSTED)
     );
 }
 
@@ -217,7 +217,7 @@ fn retiring_during_the_inspection_stops_it() {
     );
     assert_eq!(
         ledger.task(task_id(1)).problem().unwrap().code,
-        codes::PLUGIN_RETIRED
+        codes::plugin::RETIRED
     );
     let late = ledger.complete_command(attempt, "w", inspected("a", "1.0.0"));
     let refusal = Refusal::TaskFinished {
@@ -279,7 +279,7 @@ fn unknown_and_oversized_plugins_are_refused() {
         tenant: TenantId::default(),
     });
     let refusal = ledger.refusal(&command);
-    assert_eq!(refusal.code(), "limits.ledger");
+    assert_eq!(refusal.code().code, "limits.ledger");
     assert!(refusal.to_string().contains("8388609"), "{refusal}");
 }
 

@@ -193,7 +193,7 @@ fn released_plugins_make_room_one_at_a_time_and_the_oldest_first() {
     }
     // The ledger still has a proof of the third.
     let more = shop.registration("default", 2_002).into();
-    assert_eq!(shop.ledger.refusal(&more).code(), "quota.plugins");
+    assert_eq!(shop.ledger.refusal(&more).code().code, "quota.plugins");
 }
 
 #[test]
@@ -213,7 +213,7 @@ fn a_proof_that_was_made_after_the_archive_was_asked_keeps_its_plugin() {
     shop.accept(late);
     shop.fill(1);
     let more = shop.registration("default", 2_000).into();
-    assert_eq!(shop.ledger.refusal(&more).code(), "quota.plugins");
+    assert_eq!(shop.ledger.refusal(&more).code().code, "quota.plugins");
 }
 
 #[test]

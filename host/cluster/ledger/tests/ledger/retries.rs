@@ -97,7 +97,7 @@ fn lost_workers_have_a_limit_of_their_own() {
     let task = ledger.task(task_id(1));
     assert_eq!((task.phase(), task.strikes), (TaskPhase::Failed, 2));
     let problem = task.problem().unwrap();
-    assert_eq!(problem.code, codes::ATTEMPTS_EXHAUSTED);
+    assert_eq!(problem.code, codes::task::ATTEMPTS_EXHAUSTED);
     assert!(
         problem.detail.starts_with("7 workers were lost"),
         "{problem}"

@@ -1,5 +1,6 @@
 //! Updates to a tenant, and how its plugins and circuits count against its quotas.
 
+use aureole_ledger::codes;
 use aureole_ledger::commands::{
     FailAttempt, LeaseTask, PutTenant, RegisterCircuit, RegisterPlugin, RetirePlugin, SharePlugin,
     SubmitTask,
@@ -91,7 +92,7 @@ fn inspect(ledger: &mut Ledger, task: u16, version: Option<&str>) {
             task,
             attempt: 1,
             worker: worker("w"),
-            problem: Problem::new("plugin.trap", "it went wrong"),
+            problem: Problem::new(codes::plugin::TRAP, "it went wrong"),
             retryable: false,
             now,
             processor_ms: None,
@@ -188,7 +189,7 @@ fn a_tenant_has_its_share_of_the_plugins_and_those_of_no_use_make_room() {
     let refusal = ledger.refusal(&more);
     let limit = PLUGINS_OF_TENANT_MAX;
     assert_eq!(quota(&refusal), (QuotaItem::Plugins, limit, limit));
-    assert_eq!(refusal.code(), "quota.plugins");
+    assert_eq!(refusal.code().code, "quota.plugins");
     // Another tenant still has places.
     let _ = ledger.register_plugin("another's", 250);
     // One has a circuit and is retired: its proofs are still verified, so it stays.
@@ -251,7 +252,7 @@ fn a_tenant_has_its_share_of_the_circuits_whoever_published_the_plugin() {
     let refusal = ledger.refusal(&more);
     let limit = CIRCUITS_OF_TENANT_MAX;
     assert_eq!(quota(&refusal), (QuotaItem::Circuits, limit, limit));
-    assert_eq!(refusal.code(), "quota.circuits");
+    assert_eq!(refusal.code().code, "quota.circuits");
     // A copy of the state counts them too.
     let copy = State::decode(&ledger.state.encode().unwrap()).unwrap();
     let mut copy = Ledger {

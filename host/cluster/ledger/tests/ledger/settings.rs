@@ -103,7 +103,7 @@ fn a_pin_holds_for_all_callers_until_the_next_pin_or_the_retirement() {
     );
     accept(&mut ledger, retire("1.0.0"));
     let again = name("default", "1.0.0", Naming::Pinned).into();
-    assert_eq!(ledger.refusal(&again).code(), "plugin.retired");
+    assert_eq!(ledger.refusal(&again).code().code, "plugin.retired");
     accept(&mut ledger, upload("default", "1.0.0"));
     assert_eq!(
         ["default", "acme"].map(|by| meant(&ledger, by)),
@@ -115,7 +115,10 @@ fn a_pin_holds_for_all_callers_until_the_next_pin_or_the_retirement() {
 fn a_tenant_with_the_same_bytes_moves_the_name_only_for_itself() {
     let mut ledger = two_versions();
     let pin = name("other", "1.0.0", Naming::Pinned);
-    assert_eq!(ledger.refusal(&pin.clone().into()).code(), "plugin.unknown");
+    assert_eq!(
+        ledger.refusal(&pin.clone().into()).code().code,
+        "plugin.unknown"
+    );
     accept(&mut ledger, upload("other", "1.0.0"));
     accept(&mut ledger, pin);
     let victims = Visibility::Shared(["default", "acme"].map(tenant).into());
@@ -323,7 +326,7 @@ fn a_name_does_not_move_to_a_revoked_key() {
         assert_eq!(meant(&ledger, "default"), "4.0.0");
         accept(&mut ledger, name("default", "3.0.0", Naming::Pinned));
         let pin = name("default", "4.0.0", Naming::Pinned).into();
-        assert_eq!(ledger.refusal(&pin).code(), "verifying_key.revoked");
+        assert_eq!(ledger.refusal(&pin).code().code, "verifying_key.revoked");
         change(&mut ledger);
         assert_eq!(meant(&ledger, "default"), expected);
         // The newest version has the revoked key.

@@ -199,7 +199,10 @@ fn cancelling_a_running_task_names_the_attempt_to_stop() {
     );
     let record = &ledger.task(task_id(1)).attempts[0];
     assert_eq!(record.ended_at, Some(ledger.now));
-    assert_eq!(record.problem.as_ref().unwrap().code, codes::CANCELLED);
+    assert_eq!(
+        record.problem.as_ref().unwrap().code,
+        codes::task::CANCELLED
+    );
     let late = ledger.complete_command(attempt, "w", proved("proof"));
     let phase = TaskPhase::Cancelled;
     assert_eq!(

@@ -273,7 +273,7 @@ fn at_the_limit_a_new_key_replaces_the_one_that_ended_first_and_never_a_valid_on
     };
     let _ = ledger.apply(&revoke.into());
     let more = |number| create(numbered(KEYS_MAX + number, 30));
-    assert_eq!(ledger.refusal(&more(0)).code(), "limits.ledger");
+    assert_eq!(ledger.refusal(&more(0)).code().code, "limits.ledger");
     let _ = ledger.apply(&RaiseLevel { level: ROOM_LEVEL }.into());
     for ended in [7, 3] {
         assert!(ledger.state.key(&id(ended)).is_some());
@@ -328,7 +328,7 @@ fn unfinished_tasks_are_limited_and_an_end_makes_room() {
     let third = submit(&ledger, "acme", circuit, wide_id(3), 0);
     let refusal = ledger.refusal(&third);
     assert_eq!(quota(&refusal), (QuotaItem::LiveTasks, 2, 2));
-    assert_eq!(refusal.code(), "quota.live_tasks");
+    assert_eq!(refusal.code().code, "quota.live_tasks");
     assert!(
         refusal.to_string().contains("unfinished tasks"),
         "{refusal}"

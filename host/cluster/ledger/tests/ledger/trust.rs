@@ -16,7 +16,7 @@ fn lie(ledger: &mut Ledger, name: &str, times: u8) {
         let command = ledger.submit_command(circuit, task + 10);
         let _ = ledger.apply(&command);
         let attempt = ledger.lease(task + 10, name);
-        let _ = ledger.fail(attempt, name, codes::PROOF_INVALID, true);
+        let _ = ledger.fail(attempt, name, codes::proof::INVALID.code, true);
         let cancel = ledger.cancel_command(task + 10);
         let _ = ledger.apply(&cancel);
         let forget = Command::from(ForgetTasks {
@@ -45,7 +45,7 @@ fn a_worker_whose_proofs_do_not_verify_gets_no_further_leases() {
         invalid_proofs: INVALID_PROOFS_MAX,
     };
     assert_eq!(refusal, expected);
-    assert_eq!(refusal.code(), "worker.quarantined");
+    assert_eq!(refusal.code().code, "worker.quarantined");
 }
 
 #[test]

@@ -87,7 +87,7 @@ fn key_names_and_their_quota_are_per_tenant() {
         assert_eq!(outcome, published(1, true));
     }
     let more = ledger.refusal(&publish("more", first, "a"));
-    assert_eq!(more.code(), "quota.verifying_keys", "{more}");
+    assert_eq!(more.code().code, "quota.verifying_keys", "{more}");
     // What is there goes on being rotated, and others have their own room.
     let rotated = ledger.apply(&publish("votes", first, "a"));
     assert_eq!(rotated, published(3, true));
@@ -102,7 +102,7 @@ fn publishing_needs_a_valid_name_and_a_ready_circuit_with_an_unrevoked_key() {
     let (mut ledger, first, _) = with_two();
     for bad in ["", "Votes", "../x"] {
         let refusal = ledger.refusal(&publish(bad, first, "a"));
-        assert_eq!(refusal.code(), "verifying_key.name", "{bad:?}");
+        assert_eq!(refusal.code().code, "verifying_key.name", "{bad:?}");
     }
     let unknown = CircuitId::from_bytes([9; 16]);
     let refusal = ledger.refusal(&publish("votes", unknown, "a"));
@@ -115,11 +115,11 @@ fn publishing_needs_a_valid_name_and_a_ready_circuit_with_an_unrevoked_key() {
     let attempt = ledger.lease(203, "preparer");
     let _ = ledger.fail(attempt, "preparer", "limits.cost", false);
     let refusal = ledger.refusal(&publish("votes", preparing, "a"));
-    assert_eq!(refusal.code(), "circuit.rejected");
+    assert_eq!(refusal.code().code, "circuit.rejected");
     let _ = ledger.apply(&revoke("a"));
     assert_eq!(
         ledger.refusal(&publish("votes", first, "a")).code(),
-        codes::VERIFYING_KEY_REVOKED
+        codes::verifying_key::REVOKED
     );
 }
 
@@ -145,7 +145,7 @@ fn a_revoked_key_refuses_submissions_and_fails_what_waits_for_it() {
         assert_eq!(ledger.task(task_id(task)).phase(), phase, "task {task}");
     }
     let problem = ledger.task(task_id(2)).problem().unwrap().clone();
-    assert_eq!(problem.code, codes::VERIFYING_KEY_REVOKED);
+    assert_eq!(problem.code, codes::verifying_key::REVOKED);
     assert!(
         problem.detail.contains("under-constrained"),
         "{}",
@@ -185,14 +185,17 @@ fn a_revocation_stays_as_it_was_made() {
         (77, true)
     );
     assert_eq!(ledger.state.revocations().count(), 1);
-    assert_eq!(ledger.refusal(&revoke("z")).code(), "verifying_key.unknown");
+    assert_eq!(
+        ledger.refusal(&revoke("z")).code().code,
+        "verifying_key.unknown"
+    );
     let long = Command::from(RevokeVerifyingKey {
         key: facts("b").key_digest,
         reason: "x".repeat(REASON_BYTES_MAX + 1),
         actor: "operator".to_owned(),
         now: 1,
     });
-    assert_eq!(ledger.refusal(&long).code(), "limits.ledger");
+    assert_eq!(ledger.refusal(&long).code().code, "limits.ledger");
 }
 
 #[test]
@@ -207,7 +210,7 @@ fn a_circuit_prepared_with_a_revoked_key_fails_its_waiting_tasks() {
     let attempt = ledger.lease(203, "preparer");
     ledger.complete(attempt, "preparer", Completion::CircuitPrepared(facts("a")));
     let problem = ledger.task(task_id(1)).problem().unwrap().clone();
-    assert_eq!(problem.code, codes::VERIFYING_KEY_REVOKED);
+    assert_eq!(problem.code, codes::verifying_key::REVOKED);
 }
 
 #[test]
@@ -220,10 +223,13 @@ fn from_level_14_a_key_can_be_revoked_before_its_circuit_is_ready() {
     let _ = ledger.apply(&command);
     let attempt = ledger.lease(202, "preparer");
     let _ = ledger.apply(&RaiseLevel { level: 13 }.into());
-    assert_eq!(ledger.refusal(&revoke("b")).code(), "verifying_key.unknown");
+    assert_eq!(
+        ledger.refusal(&revoke("b")).code().code,
+        "verifying_key.unknown"
+    );
     let _ = ledger.apply(&RaiseLevel { level: 14 }.into());
     let _ = ledger.apply(&revoke("b"));
     ledger.complete(attempt, "preparer", Completion::CircuitPrepared(facts("b")));
     let problem = ledger.task(task_id(1)).problem().unwrap();
-    assert_eq!(problem.code, codes::VERIFYING_KEY_REVOKED);
+    assert_eq!(problem.code, codes::verifying_key::REVOKED);
 }

@@ -265,7 +265,7 @@ fn the_newest_ends_are_remembered_and_an_older_one_is_replayed_while_its_task_is
     let unknown = ledger.replay_command(1, "default", task_id(99));
     let refusal = ledger.refusal(&unknown);
     assert!(matches!(refusal, Refusal::UnknownDelivery { .. }));
-    assert_eq!(refusal.code(), "webhook.delivery_unknown");
+    assert_eq!(refusal.code().code, "webhook.delivery_unknown");
 }
 
 #[test]
@@ -357,7 +357,7 @@ fn another_tenants_webhook_is_reported_as_unknown() {
         for command in [delete, replay, change] {
             let refusal = ledger.refusal(&command);
             assert_eq!(refusal, Refusal::UnknownWebhook(hook(number)));
-            assert_eq!(refusal.code(), "webhook.unknown");
+            assert_eq!(refusal.code().code, "webhook.unknown");
         }
     }
     // A tenant's subscription cannot deliver another tenant's task.
@@ -384,7 +384,7 @@ fn a_subscription_is_made_once_and_gone_with_what_it_waited_for() {
         .into(),
     );
     assert_eq!(refusal, Refusal::WebhookExists(hook(1)));
-    assert_eq!(refusal.code(), "webhook.exists");
+    assert_eq!(refusal.code().code, "webhook.exists");
     let webhook = ledger.hook_record(2, "default", &[]);
     let refusal = ledger.refusal(
         &CreateWebhook {
@@ -393,7 +393,7 @@ fn a_subscription_is_made_once_and_gone_with_what_it_waited_for() {
         }
         .into(),
     );
-    assert_eq!(refusal.code(), "webhook.events");
+    assert_eq!(refusal.code().code, "webhook.events");
     ledger.cancelled("default", circuit, task_id(1));
     let delete = Command::from(DeleteWebhook {
         webhook: hook(1),

@@ -4,6 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use aureole_ledger::Digest;
+use aureole_ledger::codes::{self, Code};
 use rustix::io::Errno;
 
 /// Why the depot did not do what it was asked.
@@ -110,7 +111,7 @@ pub enum DepotError {
     #[error("{detail}")]
     Refused {
         /// The stable code it gave.
-        code: &'static str,
+        code: &'static Code,
         /// Who, and what it said.
         detail: String,
     },
@@ -159,13 +160,13 @@ impl DepotError {
 
     /// The stable code that a caller of the platform sees.
     #[must_use]
-    pub fn code(&self) -> &'static str {
+    pub fn code(&self) -> Code {
         match self {
-            Self::DiskFull { .. } | Self::OutOfInodes { .. } => "node.disk_full",
-            Self::Io { source, .. } if is_disk_full(source) => "node.disk_full",
-            Self::NoMajority { .. } => "node.no_majority",
-            Self::Refused { code, .. } => code,
-            _ => "node.storage",
+            Self::DiskFull { .. } | Self::OutOfInodes { .. } => codes::node::DISK_FULL,
+            Self::Io { source, .. } if is_disk_full(source) => codes::node::DISK_FULL,
+            Self::NoMajority { .. } => codes::node::NO_MAJORITY,
+            Self::Refused { code, .. } => **code,
+            _ => codes::node::STORAGE,
         }
     }
 }

@@ -199,7 +199,7 @@ async fn a_store_that_refuses_or_is_down_is_named_and_no_blob_counts_as_lost() {
     let bucket = machine.bucket(&minio, "one", "us");
     let digest = bucket.put("kept".into()).await.unwrap();
     let explains = |error: DepotError, cause: &str| {
-        assert!(!error.is_lost() && error.code() == "node.storage");
+        assert!(!error.is_lost() && error.code().code == "node.storage");
         let told = format!("{:#}", anyhow::Error::from(error));
         assert!(told.contains(cause), "{told}");
         assert!(!told.contains(Minio::SECRET), "{told}");

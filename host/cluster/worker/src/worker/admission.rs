@@ -82,7 +82,7 @@ pub(super) async fn record(
     );
     if needed > allowed {
         let detail = format!("{need}, the tenant's limit is {allowed}");
-        return Err(Error::Refused(Problem::new(COST.code, detail)));
+        return Err(Error::Refused(Problem::new(COST, detail)));
     }
     if let Some(Allowance {
         tenant_seconds: Some(limit),
@@ -95,7 +95,7 @@ pub(super) async fn record(
             let detail = format!(
                 "a proof of this circuit would take about {seconds} seconds of one core, the tenant's limit is {limit}"
             );
-            return Err(Error::Refused(Problem::new(COST.code, detail)));
+            return Err(Error::Refused(Problem::new(COST, detail)));
         }
     }
     if needed > reserved {

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use aureole_ledger::codes;
 use aureole_protocol::internal::v1::{self, complete_request, lease};
 use aureole_store::{DepotError, Digest, InputKey, Secret, open_input, seal_with};
 use bytes::Bytes;
@@ -73,7 +74,10 @@ async fn inspect(
             description.backend,
             BACKENDS.join(" and ")
         );
-        return Err(Error::Refused(Problem::new("circuit.backend", detail)));
+        return Err(Error::Refused(Problem::new(
+            codes::circuit::BACKEND,
+            detail,
+        )));
     }
     let json = to_json(&description)?;
     let mut result = v1::PluginInspected {
@@ -335,7 +339,7 @@ async fn open(
 }
 
 fn lost(detail: &str) -> Error {
-    Error::Refused(Problem::new("task.input_lost", detail))
+    Error::Refused(Problem::new(codes::task::INPUT_LOST, detail))
 }
 
 /// Encrypts a part of a sealed task's result. Other results are stored as they are.

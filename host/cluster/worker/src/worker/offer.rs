@@ -3,7 +3,7 @@
 use aureole_api::ceremony;
 use aureole_ir::{Backend, Circuit};
 use aureole_ledger::CeremonyParams;
-use aureole_ledger::codes::CEREMONY_MISSING;
+use aureole_ledger::codes;
 use aureole_protocol::internal::v1;
 use aureole_store::Digest;
 use parking_lot::Mutex;
@@ -69,5 +69,5 @@ impl Offer {
 
 /// Whether work was refused for lack of a ceremony's parameters.
 pub(super) fn is_missing(error: &Error) -> bool {
-    matches!(error, Error::Refused(problem) if problem.code == CEREMONY_MISSING)
+    matches!(error, Error::Refused(problem) if problem.code == codes::circuit::CEREMONY_MISSING)
 }

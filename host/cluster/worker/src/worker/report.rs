@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_channels::Channel;
+use aureole_ledger::codes;
 use aureole_protocol::internal::v1::workers_client::WorkersClient;
 use aureole_protocol::internal::v1::{self, complete_request};
 use aureole_protocol::leader::Redirect;
@@ -207,7 +208,7 @@ impl Reporter {
     /// Returns a lease unused.
     pub(super) async fn hand_back(&self, key: &AttemptKey) {
         let problem = Problem::new(
-            "task.handed_back",
+            codes::task::HANDED_BACK,
             "the worker is stopping or has no free slot",
         );
         let request = self.failure(key, problem, true);

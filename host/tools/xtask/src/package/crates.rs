@@ -22,9 +22,10 @@ const CRATE_BYTES_MAX: u64 = 10 << 20;
 const PATCHER: &str = "host/prove/patcher";
 
 /// The manual's page for a crate, by the beginning of its folder.
-const PAGES: [(&str, &str); 7] = [
+const PAGES: [(&str, &str); 8] = [
     ("host/api", "api"),
     ("host/client", "clients"),
+    ("host/codes", "errors"),
     ("host/gpu/", "library"),
     ("host/prove/halo2", "library"),
     (PATCHER, "library"),

@@ -1,13 +1,18 @@
 //! Gives the search for counterexamples the witnesses of a plugin in the sandbox.
 
 use aureole_audit::Witnesses;
+use aureole_client::codes;
 use aureole_ir::Witness;
 use tokio::runtime::Handle;
 
 use crate::host::{Host, Recording, Schemas, secret};
 
 /// The codes with which a plugin itself refuses an input. Others, such as a time limit, say nothing about the input.
-const REFUSALS: [&str; 3] = ["input.invalid", "plugin.trap", "plugin.internal"];
+const REFUSALS: [codes::Code; 3] = [
+    codes::witness::INPUT_INVALID,
+    codes::plugin::TRAP,
+    codes::plugin::INTERNAL,
+];
 
 /// Its calls block, so they must be made inside `block_in_place`.
 pub(super) struct Sandboxed<'a> {
@@ -32,7 +37,7 @@ impl Witnesses for Sandboxed<'_> {
             Ok(witness) => Witness::decode(witness.expose())
                 .map(Some)
                 .map_err(|it| it.to_string()),
-            Err(problem) if REFUSALS.contains(&&*problem.code) => {
+            Err(problem) if codes::is_among(&problem.code, &REFUSALS) => {
                 self.refused_at = problem.path;
                 Ok(None)
             }

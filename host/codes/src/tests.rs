@@ -62,16 +62,27 @@ fn the_page_in_the_repository_is_the_generated_one() {
     assert_eq!(committed, page::markdown(), "run with AUREOLE_BLESS=1");
 }
 
-/// Crates that name codes as strings.
-const ROOMS: [&str; 8] = [
-    "../cluster/coordinator",
-    "../cluster/ledger",
+/// Crates that also run outside a node, and give their codes as text.
+const LIBRARIES: [&str; 5] = [
+    "../json",
+    "../prove/backend",
     "../prove/prover",
     "../sandbox/runtime",
-    "../cluster/store",
-    "../cluster/engine",
-    "../cluster/worker",
     "../../plugins/ir",
+];
+
+/// Crates that make and compare only values of `Code`.
+const TYPED: [&str; 10] = [
+    "../cli",
+    "../cluster/coordinator",
+    "../cluster/desk",
+    "../cluster/engine",
+    "../cluster/ledger",
+    "../cluster/node",
+    "../cluster/operator",
+    "../cluster/relay",
+    "../cluster/store",
+    "../cluster/worker",
 ];
 
 /// The families that these crates use. A string with another beginning is not a code.
@@ -105,31 +116,44 @@ fn sources(folder: &Path, found: &mut Vec<PathBuf>) {
     }
 }
 
-#[test]
-fn every_code_that_a_crate_names_is_in_the_table() {
+/// Returns the texts in some crates' sources, each with its file. A file's tests are left out.
+fn literals(crates: &[&str]) -> Vec<(String, PathBuf)> {
     let mut files = Vec::new();
-    for room in ROOMS {
+    for folder in crates {
         sources(
-            &Path::new(env!("CARGO_MANIFEST_DIR")).join(room).join("src"),
+            &Path::new(env!("CARGO_MANIFEST_DIR"))
+                .join(folder)
+                .join("src"),
             &mut files,
         );
     }
-    let mut named = 0;
-    for file in files {
+    let mut found = Vec::new();
+    for file in files.into_iter().filter(|file| !file.ends_with("tests.rs")) {
         let text = fs::read_to_string(&file).unwrap();
-        for literal in text.split('"').filter(|literal| is_code(literal)) {
-            assert!(
-                find(literal).is_some(),
-                "{literal} in {} is not in the table",
-                file.display()
-            );
-            named += 1;
-        }
+        let product = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
+        found.extend(
+            product
+                .split('"')
+                .map(|literal| (literal.to_owned(), file.clone())),
+        );
     }
-    assert!(
-        named > 50,
-        "only {named} codes were found: has their form changed?"
-    );
+    found
+}
+
+#[test]
+fn every_code_that_a_library_names_is_in_the_table() {
+    let mut named = literals(&LIBRARIES);
+    named.retain(|(literal, _)| is_code(literal));
+    assert!(named.len() > 50, "has the form of codes changed? {named:?}");
+    named.retain(|(literal, _)| find(literal).is_none());
+    assert_eq!(named, []);
+}
+
+#[test]
+fn no_crate_of_a_node_names_a_code_as_text() {
+    let mut named = literals(&TYPED);
+    named.retain(|(literal, _)| find(literal).is_some());
+    assert_eq!(named, []);
 }
 
 fn is_code(literal: &str) -> bool {

@@ -2,9 +2,11 @@
 //!
 //! A released code keeps its meaning and its status. Its texts may be improved.
 //! `docs/errors.md` is generated from this table and a test keeps the two equal
-//! (`AUREOLE_BLESS=1` in the environment of `cargo test -p aureole-api` rewrites it).
-//! The gateway uses the constants of type [`Code`]. Crates without this dependency name codes as
-//! strings.
+//! (`AUREOLE_BLESS=1` in the environment of `cargo test -p aureole-codes` rewrites it).
+//!
+//! A node and its command line make and compare only values of [`Code`]. A code that was stored or received is text,
+//! because another release may have written it; compare it with `==` or [`is_among`]. The libraries that users embed,
+//! such as the prover, give their codes as text too, and a test looks for each in this table.
 
 /// One stable error code with its texts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
@@ -22,12 +24,45 @@ pub struct Code {
     pub what_to_do: &'static str,
 }
 
+/// The codes that begin with one word, including those that this build does not know.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Family(&'static str);
+
+#[expect(missing_docs, reason = "each has the name of its family")]
+impl Family {
+    pub const CIRCUIT: Self = Self("circuit.");
+    pub const INPUT: Self = Self("input.");
+    pub const IR: Self = Self("ir.");
+    pub const LIMITS: Self = Self("limits.");
+    pub const NODE: Self = Self("node.");
+    pub const PLUGIN: Self = Self("plugin.");
+    pub const PUBLIC_INPUTS: Self = Self("public_inputs.");
+    pub const WITNESS: Self = Self("witness.");
+
+    /// Says whether a stored or received code is of this family.
+    pub fn has(self, name: &str) -> bool {
+        name.starts_with(self.0)
+    }
+}
+
+impl PartialEq<Code> for &str {
+    fn eq(&self, code: &Code) -> bool {
+        *self == code.code
+    }
+}
+
+impl PartialEq<Code> for String {
+    fn eq(&self, code: &Code) -> bool {
+        self == code.code
+    }
+}
+
 /// Declares one family: a constant per code and the family's table.
 macro_rules! codes {
     ($($name:ident = $code:literal, $status:literal, $title:literal, $meaning:literal, $todo:literal;)*) => {
         $(
             #[doc = concat!("`", $code, "`: ", $title, ".")]
-            pub const $name: $crate::codes::Code = $crate::codes::Code {
+            pub const $name: $crate::Code = $crate::Code {
                 code: $code,
                 status: $status,
                 title: $title,
@@ -35,7 +70,7 @@ macro_rules! codes {
                 what_to_do: $todo,
             };
         )*
-        pub(super) const TABLE: &[$crate::codes::Code] = &[$($name),*];
+        pub(super) const TABLE: &[$crate::Code] = &[$($name),*];
     };
 }
 
@@ -82,6 +117,18 @@ pub fn all() -> impl Iterator<Item = &'static Code> {
 /// Finds a code by its stable name.
 pub fn find(code: &str) -> Option<&'static Code> {
     all().find(|known| known.code == code)
+}
+
+/// Says whether a stored or received code is one of these.
+pub fn is_among(name: &str, codes: &[Code]) -> bool {
+    codes.iter().any(|code| name == *code)
+}
+
+/// Says whether the text of a problem may depend on a private input, as the number of a failed assertion does.
+pub fn may_describe_input(name: &str) -> bool {
+    [Family::INPUT, Family::WITNESS, Family::PLUGIN]
+        .iter()
+        .any(|family| family.has(name))
 }
 
 #[cfg(test)]

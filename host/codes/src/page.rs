@@ -9,7 +9,7 @@ const HEAD: &str = "# Error codes
 Every error response has an `application/problem+json` body with one of these codes in `code`. Its other fields are `type`, `title`, `status`, `detail` and `request_id`. Some errors also have `path`, a JSON pointer to the wrong value in the request's body or in the input, and `task`.
 A failed task has the same document in its `error`.
 Codes are stable: a code keeps its meaning and its status in all later versions.
-This page is generated from `host/api/src/codes.rs`. A running node returns the same list as JSON at `GET /api/v1/errors`.
+This page is generated from `host/codes`. A running node returns the same list as JSON at `GET /api/v1/errors`.
 ";
 
 const TABLE_HEAD: &str = "| code | status | what happened | what to do |\n|---|---|---|---|\n";
