@@ -152,7 +152,8 @@ fn every_code_that_a_library_names_is_in_the_table() {
 #[test]
 fn no_crate_of_a_node_names_a_code_as_text() {
     let mut named = literals(&TYPED);
-    named.retain(|(literal, _)| find(literal).is_some());
+    // The code `internal` has no dot, and is also an ordinary word.
+    named.retain(|(literal, _)| literal.contains('.') && find(literal).is_some());
     assert_eq!(named, []);
 }
 
