@@ -48,11 +48,11 @@ medians() {
     done
 }
 
-# table NAME OURS THEIRS: rows of Markdown with the figures of both logs, and their ratios.
+# table NAME OURS THEIRS: rows in JSON with the figures of both logs, and their ratios.
 table() {
     awk -F'\t' -v name="$1" '
         NR == FNR { clock[$1] = $2; processor[$1] = $3; peak[$1] = $4; next }
-        clock[$1] > 0 { printf "| %s: %s | %.3g / %.3g | **%.2f** | %.2f | %d / %d |\n",
+        clock[$1] > 0 { printf "[\"%s: %s\", \"%.3g / %.3g\", \"**%.2f**\", \"%.2f\", \"%d / %d\"]\n",
             name, $1, $2, clock[$1], $2 / clock[$1], $3 / processor[$1], $4, peak[$1] }
     ' <(medians "$3") <(medians "$2")
 }
@@ -131,7 +131,7 @@ step_bench() {
     whole_workspaces
     install_solc
     for side in patched stock; do build $side --release; done
-    printf '%s\n' '| call | seconds | ratio | ratio of processor time | peak memory so far, MiB |' '|---|---:|---:|---:|---:|'
+    echo '["call", "seconds", "ratio", "ratio of processor time", "peak memory so far, MiB"]'
     {
         # Three rounds of the others would add twenty minutes.
         by_turns "${programs[0]}" 3
@@ -141,16 +141,16 @@ step_bench() {
     } | with_highest
 }
 
-# Passes on the rows of `table`, and adds a line of JSON with the highest ratio of each kind of call.
+# Passes on the rows of `table`, and adds an object with the highest ratio of each kind of call.
 with_highest() {
-    awk -F' [|] ' '
+    awk -F'", "' '
         {
             print; ratio = substr($3, 3) + 0
-            kind = /key and first/ ? "first" : /: key / ? "key" : / orchard/ ? "orchard" : / snark/ ? "bn254" : "pasta"
+            kind = /key and first/ ? "first" : /: key[ "]/ ? "key" : /[ "]orchard/ ? "orchard" : /[ "]snark/ ? "bn254" : "pasta"
             if (ratio > most[kind]) most[kind] = ratio
         }
         /halo2-ecc, key/ { most["ecdsa"] = ratio }
-        /: halo2-base [|]/ { split($5, peak, "/"); most["peak"] = peak[1] / peak[2] }
+        /: halo2-base"/ { split($5, peak, "/"); most["peak"] = peak[1] / peak[2] }
         END {
             printf "{\"bench\":\"library\""
             for (kind in most) printf ",\"%s\":%.3f", kind, most[kind]

@@ -31,12 +31,12 @@ time_mithril() {
 
 # Its arguments are the values of k. The last line has the highest ratios of processor time, and the last of memory.
 mithril_table() {
-    printf '%s\n' '| k | what | with the patch | without | ratio | ratio of processor time |' '|---|---|---:|---:|---:|---:|'
+    echo '["k", "what", "with the patch", "without", "ratio", "ratio of processor time"]'
     for k; do paste <(medians "patched-$k.log") <(medians "stock-$k.log") | sed "s/^/$k\t/"; done | awk -F'\t' '
         function memory(what, ours, theirs) {
-            printf "| %d | %s | %d MiB | %d MiB | **%.2f** | |\n", $1, what, ours, theirs, peak = ours / theirs
+            printf "[\"%d\", \"%s\", \"%d MiB\", \"%d MiB\", \"**%.2f**\", \"\"]\n", $1, what, ours, theirs, peak = ours / theirs
         }
-        { printf "| %d | %s | %.3g s | %.3g s | **%.2f** | %.2f |\n", $1, $2, $3, $7, $3 / $7, $4 / $8 }
+        { printf "[\"%d\", \"%s\", \"%.3g s\", \"%.3g s\", \"**%.2f**\", \"%.2f\"]\n", $1, $2, $3, $7, $3 / $7, $4 / $8 }
         $4 / $8 > most[$2] { most[$2] = $4 / $8 }
         /a proof/ { ours = $5; theirs = $9 }
         /reading/ {

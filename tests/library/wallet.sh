@@ -53,14 +53,14 @@ wallet_table() {
     awk -F'\t' -v arithmetics="${arithmetics[*]}" '
         function least(call, value) { if (!(($1, call) in best) || value < best[$1, call]) best[$1, call] = value }
         function row(key, name, arithmetic, peer, mode, call,    threads, ours, theirs) {
-            printf "| %s | `%s` |", name, arithmetic
+            printf "[\"%s\", \"`%s`\"", name, arithmetic
             for (threads = 1; threads <= 2; threads++) {
                 ours = best["patched " threads " " arithmetic " " mode, call]
                 theirs = best[peer " " threads " - " mode, call]
-                printf " %.3g / %.3g | **%.2f** |", ours, theirs, ours / theirs
+                printf ", \"%.3g / %.3g\", \"**%.2f**\"", ours, theirs, ours / theirs
                 if (ours / theirs > most[key]) most[key] = ours / theirs
             }
-            print ""
+            print "]"
         }
         {
             split($1, run, " "); time = run[2] == 1 ? $4 : $3
@@ -70,7 +70,7 @@ wallet_table() {
             if ($2 == "8 actions") least("peak", $5)
         }
         END {
-            print "| work | our arithmetic | one thread | ratio | two threads | ratio |\n|---|---|---:|---:|---:|---:|"
+            print "[\"work\", \"our arithmetic\", \"one thread\", \"ratio\", \"two threads\", \"ratio\"]"
             for (index_ = 1; index_ <= split(arithmetics, names, " "); index_++) {
                 name = names[index_]
                 row("cold_" name, "key and first proof of 2 actions, s", name, "sensei", "prove", "cold")
@@ -109,7 +109,7 @@ time_modules() {
         grep -q ^same stock.proofs
         cmp stock.proofs patched.proofs
     done
-    printf '%s\n' '| call | seconds, with the patch / without | ratio |' '|---|---:|---:|'
-    table 'orchard 0.17' patched.log stock.log | sed -E 's/([^|]*[|]){2}$//' |
-        awk -F'[*]' '{ print } /: 2 actions [|]/ { warm = $3 } END { print "{\"bench\":\"wasm\",\"warm\":" warm "}" }'
+    echo '["call", "seconds, with the patch / without", "ratio"]'
+    table 'orchard 0.17' patched.log stock.log | sed -E 's/(, "[^"]*"){2}]$/]/' |
+        awk -F'[*]' '{ print } /: 2 actions"/ { warm = $3 } END { print "{\"bench\":\"wasm\",\"warm\":" warm "}" }'
 }

@@ -89,7 +89,10 @@ fn main() -> anyhow::Result<()> {
             }
         }
     }
-    println!("| real bugs | found | with a forged proof | missed |\n|---|---|---|---|");
+    println!(
+        "{}",
+        json!(["real bugs", "found", "with a forged proof", "missed"])
+    );
     let at_least = |outcomes: &[(u32, Outcome)], least| {
         let good = outcomes.iter().filter(|(_, outcome)| *outcome >= least);
         good.count()
@@ -107,11 +110,13 @@ fn main() -> anyhow::Result<()> {
             .iter()
             .filter(|(_, outcome)| *outcome == Outcome::Missed);
         println!(
-            "| {title} | {}/{} | {} | {} |",
-            at_least(&group, Outcome::Found),
-            group.len(),
-            at_least(&group, Outcome::Forged),
-            Vec::from_iter(missed.map(|(number, _)| number.to_string())).join(", ")
+            "{}",
+            json!([
+                title,
+                format!("{}/{}", at_least(&group, Outcome::Found), group.len()),
+                at_least(&group, Outcome::Forged),
+                Vec::from_iter(missed.map(|(number, _)| number.to_string())).join(", ")
+            ])
         );
     }
     let found = at_least(&outcomes, Outcome::Found);

@@ -50,10 +50,10 @@ for (const engine of ENGINES) {
 }
 
 const inBoth = (name, threads, figure) => ENGINES.map((engine) => least[`${name}, ${engine}, ${threads}`]?.[figure]);
-console.log("| prover | threads | first proof | warm proof | download, MB | peak memory in Node, MiB |\n|---|---:|---|---|---:|---:|");
+console.log(JSON.stringify(["prover", "threads", "first proof", "warm proof", "download, MB", "peak memory in Node, MiB"]));
 for (const [name, threads] of cases) {
   const shown = (figure) => inBoth(name, threads, figure).flatMap((value) => value?.toPrecision(3) ?? []).join("; ") || "–";
-  console.log(`| ${[TITLES[name], threads, ...["first_s", "warm_s", "download_mb", "peak_mib"].map(shown)].join(" | ")} |`);
+  console.log(JSON.stringify([TITLES[name], threads, ...["first_s", "warm_s", "download_mb", "peak_mib"].map(shown)]));
 }
 /** The higher of both engines' ratios on one thread. JSON has null for a row that was not measured. */
 const ratio = (ours, peer, figure) => Math.max(...inBoth(ours, 1, figure).map((value, at) => value / inBoth(peer, 1, figure)[at]));

@@ -28,9 +28,9 @@ for (let round = 0; round < ROUNDS; round++) {
 }
 
 const rows = runs.map((all) => all[0].map((_, figure) => median(all.map((run) => run[figure]))));
-console.log("| prover, at depth 20 | first proof | second | later | download, MB | times as fast: first; second; later |\n|---|---:|---:|---:|---:|---|");
+console.log(JSON.stringify(["prover, at depth 20", "first proof", "second", "later", "download, MB", "times as fast: first; second; later"]));
 for (const [at, row] of rows.entries()) {
   const leads = row === rows.at(-1) ? "–" : [0, 1, 2].map((figure) => (rows.at(-1)[figure] / row[figure]).toFixed(2)).join("; ");
-  console.log(`| ${[jobs[at].title, ...row.map((value) => value.toPrecision(3)), leads].join(" | ")} |`);
+  console.log(JSON.stringify([jobs[at].title, ...row.map((value) => value.toPrecision(3)), leads]));
 }
 console.log(JSON.stringify({ bench: "ordinary-page" }));

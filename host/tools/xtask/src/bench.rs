@@ -1,12 +1,13 @@
 //! `cargo xtask bench [NAME]`: benchmarks, mostly as ratios of two things measured in the same run.
 //!
-//! The benches are the programs in `tests/bench` and `tests/library`, built in release mode. Each prints its
-//! results for people, then one JSON object as its last line. Without a name, all benches run one
+//! The benches are the programs in `tests/bench` and `tests/library`, built in release mode. Each ends with one
+//! JSON object of its figures. Those with a table print [its rows](markdown) before that. Without a name, all benches run one
 //! after the other, and their figures are written to the pages in `tests/bench`.
 //! `prove` is a workspace of its own, because it builds the peers.
 
 mod browser;
 mod gpu;
+mod markdown;
 mod page;
 mod provers;
 mod stamp;
@@ -205,7 +206,12 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         Some(Verb::Earlier { program, cases }) => {
             build_peers(workspace)?;
             let mut peers = Command::new(workspace.join(PEERS));
-            return last_line(workspace, peers.arg("earlier").arg(program).args(cases)).map(drop);
+            peers
+                .arg("earlier")
+                .arg(program)
+                .args(cases)
+                .current_dir(workspace);
+            return with_table(&mut peers).map(drop);
         }
         Some(Verb::Gpu(options)) => return gpu::run(workspace, options),
         Some(Verb::Table(table)) => return table.run(workspace, setup),
@@ -340,8 +346,19 @@ fn last_line(workspace: &Path, program: &mut Command) -> anyhow::Result<Value> {
     Ok(printed(program.current_dir(workspace))?.1)
 }
 
-/// Runs a program with its output shown. Returns what it prints for people, and its last line.
-fn printed(program: &mut Command) -> anyhow::Result<(String, Value)> {
+/// Runs a program that prints only JSON. Shows and returns its tables in Markdown, and returns its last line.
+fn with_table(program: &mut Command) -> anyhow::Result<(String, Value)> {
+    let (lines, last) = printed(program)?;
+    let read = |line: &String| {
+        serde_json::from_str(line).with_context(|| format!("the line `{line}` is not JSON"))
+    };
+    let text = markdown::text(&lines.iter().map(read).collect::<Result<Vec<_>, _>>()?)?;
+    println!("\n{text}");
+    Ok((text, last))
+}
+
+/// Runs a program with its output shown. Returns its earlier lines, and its last one.
+fn printed(program: &mut Command) -> anyhow::Result<(Vec<String>, Value)> {
     let shown = shell::shown(program);
     shell::step(&format!("measuring: {shown}"));
     let child = program.stdout(Stdio::piped()).spawn();
@@ -357,7 +374,7 @@ fn printed(program: &mut Command) -> anyhow::Result<(String, Value)> {
     ensure!(status.success(), "`{shown}` ended with {status}");
     let last = serde_json::from_str(&lines.pop().unwrap_or_default())
         .with_context(|| format!("the last line of `{shown}` is not JSON"))?;
-    Ok((lines.join("\n") + "\n", last))
+    Ok((lines, last))
 }
 
 // === impl Bench ===

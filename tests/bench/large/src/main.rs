@@ -149,8 +149,15 @@ fn main() -> anyhow::Result<()> {
 
 fn table(rows: &[Row], run_of: impl Fn(&Row) -> Run) -> anyhow::Result<()> {
     println!(
-        "| circuit | k | cells, millions | keys, s | proof with its witness, s | peak memory, MiB |\n\
-         |---|---:|---:|---:|---:|---:|"
+        "{}",
+        json!([
+            "circuit",
+            "k",
+            "cells, millions",
+            "keys, s",
+            "proof with its witness, s",
+            "peak memory, MiB"
+        ])
     );
     let mut done = Vec::new();
     for row @ &(name, k, kind) in rows {
@@ -163,7 +170,8 @@ fn table(rows: &[Row], run_of: impl Fn(&Row) -> Run) -> anyhow::Result<()> {
         match measured {
             Ok(measured) => {
                 let title = title(name);
-                println!("| {title} | {k} | {} |", measured.columns().join(" | "));
+                let [cells, keys, proof, memory] = measured.columns();
+                println!("{}", json!([title, k, cells, keys, proof, memory]));
                 done.push((name, measured));
             }
             Err(error) => eprintln!("{name} failed: {error:#}\nsee {}", run.folder.display()),
@@ -174,12 +182,13 @@ fn table(rows: &[Row], run_of: impl Fn(&Row) -> Run) -> anyhow::Result<()> {
             pair.map(|name| done.iter().find(|row| row.0 == name))
         {
             let n_log_n = |row: &Measured| row.cells as f64 * (row.cells as f64).ln();
-            println!(
-                "\nWith ten times the cells of halo2-base, n log n grows {:.1} times, the node's time {:.1} times and its memory {:.1} times.",
+            let sentence = format!(
+                "With ten times the cells of halo2-base, n log n grows {:.1} times, the node's time {:.1} times and its memory {:.1} times.",
                 n_log_n(large) / n_log_n(small),
                 large.node.proof / small.node.proof,
                 large.node.memory / small.node.memory
             );
+            println!("{}", json!(sentence));
         }
     }
     ensure!(

@@ -32,8 +32,8 @@ pub fn table(run: &Run, work: Work) -> anyhow::Result<()> {
     stock.verify(run, &first.proof)?;
     stock.verify(run, &warm.proof)?;
 
-    println!("| figure | measured |\n|---|---:|");
-    let row = |title: &str, figure: f64| println!("| {title} | {figure:.2} |");
+    println!("{}", json!(["figure", "measured"]));
+    let row = |title: &str, figure: f64| println!("{}", json!([title, format!("{figure:.2}")]));
     let (cold, total) = (first.seconds("total"), warm.seconds("total"));
     row("from registration to the first proof, s", cold);
     row("the same / upstream's keys and proof", cold / upstream);

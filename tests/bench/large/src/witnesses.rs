@@ -18,11 +18,22 @@ struct Times {
 }
 
 pub fn table(rows: &[Row], run_of: impl Fn(&Row) -> Run) -> anyhow::Result<()> {
-    println!("| circuit | sandbox, s | native, s | sandbox / native |\n|---|---:|---:|---:|");
+    println!(
+        "{}",
+        json!(["circuit", "sandbox, s", "native, s", "sandbox / native"])
+    );
     let mut line = json!({"bench": "sandbox"});
     let mut show = |title: &str, kind: &str, Times { native, ours }| {
         let ratio = ours / native;
-        println!("| {title} | {ours:.2} | {native:.2} | **{ratio:.2}** |");
+        println!(
+            "{}",
+            json!([
+                title,
+                format!("{ours:.2}"),
+                format!("{native:.2}"),
+                format!("**{ratio:.2}**")
+            ])
+        );
         line[kind] = json!(ratio.max(line[kind].as_f64().unwrap_or_default()));
     };
     for row @ &(name, k, kind) in rows {

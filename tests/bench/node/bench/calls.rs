@@ -46,9 +46,17 @@ pub(crate) fn run(only: &[String]) -> anyhow::Result<Value> {
     let mut steps = Steps::new(&user);
     let mut measured = BTreeMap::new();
     println!(
-        "| call | size | clock, ms | processor, ms | least, ms | processor / least | the least is |"
+        "{}",
+        json!([
+            "call",
+            "size",
+            "clock, ms",
+            "processor, ms",
+            "least, ms",
+            "processor / least",
+            "the least is"
+        ])
     );
-    println!("|---|---:|---:|---:|---:|---:|---|");
     for row in ROWS {
         if only.is_empty() || only.iter().any(|name| name == row.name) {
             let sizes = measure(row, &user, &mut steps).with_context(|| row.name)?;
@@ -58,9 +66,8 @@ pub(crate) fn run(only: &[String]) -> anyhow::Result<Value> {
     }
 
     let mut line = json!({"bench": "calls"});
-    println!();
     let mut state = |name: &str, words: &str, ratio: f64| {
-        println!("- {words}: {ratio:.3}");
+        println!("{}", json!(format!("- {words}: {ratio:.3}")));
         line[name] = rounded(ratio).into();
     };
     if let Some(sizes) = measured.get(TALLY) {
@@ -117,14 +124,16 @@ fn print(row: &Row, measured: &Measured) {
     let each = row.each.iter();
     let each = each.map(|(count, step)| format!("{} × {}", count * size, step.name()));
     let once = row.once.iter().map(|step| step.name().to_owned());
-    println!(
-        "| `{}` | {size} | {:.1} | {:.1} | {least_ms:.1} | {:.1} | {} |",
-        row.name,
-        time.clock_ms,
-        time.processor_ms,
-        time.processor_ms / least_ms,
+    let cells = json!([
+        format!("`{}`", row.name),
+        size,
+        format!("{:.1}", time.clock_ms),
+        format!("{:.1}", time.processor_ms),
+        format!("{least_ms:.1}"),
+        format!("{:.1}", time.processor_ms / least_ms),
         Vec::from_iter(each.chain(once)).join(", ")
-    );
+    ]);
+    println!("{cells}");
 }
 
 fn each_further_ms([small, large]: &[Measured; 2]) -> f64 {

@@ -83,9 +83,20 @@ pub(crate) fn run(rounds: u32, arguments: &[String]) -> anyhow::Result<Value> {
     }
 
     println!(
-        "| circuit | Aureole, s | rapidsnark, s | ratio with IFMA | without AVX-512 | that / its PLONK | whole task / snarkjs | MiB, Aureole / rapidsnark | gas | build |"
+        "{}",
+        json!([
+            "circuit",
+            "Aureole, s",
+            "rapidsnark, s",
+            "ratio with IFMA",
+            "without AVX-512",
+            "that / its PLONK",
+            "whole task / snarkjs",
+            "MiB, Aureole / rapidsnark",
+            "gas",
+            "build"
+        ])
     );
-    println!("|---|---|---|---|---|---|---|---|---|---|");
     let ratio = |row: &Row| row.ours.proof / row.rapidsnark;
     let without_avx512 = |row: &Row| row.ours_without_avx512.proof / row.rapidsnark;
     let plonk = |row: &Row| Some(row.ours_without_avx512.proof / row.plonk?);
@@ -95,29 +106,38 @@ pub(crate) fn run(rounds: u32, arguments: &[String]) -> anyhow::Result<Value> {
     let whole_task = |row: &Row| (row.ours.proof + row.ours.witness) / row.snarkjs;
     for row in &rows {
         println!(
-            "| `{}` | {:.3} | {:.3} | {} | {:.2} | {} | {:.2} | {} / {} | {} | {:.1} s, {} MiB |",
-            row.name,
-            row.ours.proof,
-            row.rapidsnark,
-            shown(with_ifma(ratio(row))),
-            without_avx512(row),
-            shown(plonk(row)),
-            whole_task(row),
-            row.peak_mib,
-            row.rapidsnark_mib,
-            row.gas,
-            row.build.seconds,
-            row.build.peak_mib
+            "{}",
+            json!([
+                format!("`{}`", row.name),
+                format!("{:.3}", row.ours.proof),
+                format!("{:.3}", row.rapidsnark),
+                shown(with_ifma(ratio(row))),
+                shown(Some(without_avx512(row))),
+                shown(plonk(row)),
+                shown(Some(whole_task(row))),
+                format!("{} / {}", row.peak_mib, row.rapidsnark_mib),
+                row.gas,
+                format!("{:.1} s, {} MiB", row.build.seconds, row.build.peak_mib)
+            ])
         );
     }
     let mean = |of: &dyn Fn(&Row) -> f64| {
         (rows.iter().map(|row| of(row).ln()).sum::<f64>() / rows.len() as f64).exp()
     };
     println!(
-        "| geometric mean | | | {} | {:.2} | | {:.2} | | | |",
-        shown(with_ifma(mean(&ratio))),
-        mean(&without_avx512),
-        mean(&whole_task)
+        "{}",
+        json!([
+            "geometric mean",
+            "",
+            "",
+            shown(with_ifma(mean(&ratio))),
+            shown(Some(mean(&without_avx512))),
+            "",
+            shown(Some(mean(&whole_task))),
+            "",
+            "",
+            ""
+        ])
     );
     let row = |name: &str| rows.iter().find(|row| row.name == name);
     Ok(json!({

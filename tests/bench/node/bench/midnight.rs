@@ -41,8 +41,14 @@ pub(crate) async fn run(rounds: u32, only: &[String]) -> anyhow::Result<Value> {
     let is_wanted = |name| only.is_empty() || only.iter().any(|it| it == name);
     let mut ratios = Ratios(json!({"bench": "midnight"}));
     println!(
-        "| circuit | our arithmetic | processor seconds of a later request | processor seconds of the first request \
-         | the prover's peak memory, MiB |\n|---|---|---|---|---|"
+        "{}",
+        json!([
+            "circuit",
+            "our arithmetic",
+            "processor seconds of a later request",
+            "processor seconds of the first request",
+            "the prover's peak memory, MiB"
+        ])
     );
     // Each kind of vector instructions that this processor has, the widest first. Doubles do not cover this curve.
     let mut all = Arithmetic::all();
@@ -64,9 +70,10 @@ pub(crate) async fn run(rounds: u32, only: &[String]) -> anyhow::Result<Value> {
         contract(&files, &mut ratios).await?;
     }
     if let Some(rate) = ratios.0["per_second"].as_f64() {
-        println!(
-            "\nWith a long queue of outputs, Aureole answers {rate:.1} times as many requests a second."
+        let sentence = format!(
+            "With a long queue of outputs, Aureole answers {rate:.1} times as many requests a second."
         );
+        println!("{}", json!(sentence));
     }
     Ok(ratios.0)
 }
@@ -93,10 +100,14 @@ async fn built_in(
         .collect::<anyhow::Result<_>>()?;
     let warm = (median(&ours)?, median(&theirs)?);
     println!(
-        "| {title} | `{arithmetic}` | {} | {} | {} |",
-        ratios.cell(&format!("warm_{arithmetic}"), warm, 2),
-        ratios.cell("first", first, 2),
-        ratios.cell("peak", sides.peaks()?, 0),
+        "{}",
+        json!([
+            title,
+            format!("`{arithmetic}`"),
+            ratios.cell(&format!("warm_{arithmetic}"), warm, 2),
+            ratios.cell("first", first, 2),
+            ratios.cell("peak", sides.peaks()?, 0)
+        ])
     );
     if name == CIRCUITS[0].0 && is_widest {
         ratios.cell("per_second", sides.rates(rounds)?, 2);
@@ -126,12 +137,20 @@ async fn contract(files: &Midnight, ratios: &mut Ratios) -> anyhow::Result<()> {
     let peaks = sides.peaks()?;
     sides.peer.wait()?;
     println!(
-        "| a contract of 64 hashes at k = 18, with test parameters | `{arithmetic}` | {second:.1}, ours alone | {} | {} |",
-        ratios.cell("first", first, 1),
-        ratios.cell("peak", peaks, 0),
+        "{}",
+        json!([
+            "a contract of 64 hashes at k = 18, with test parameters",
+            format!("`{arithmetic}`"),
+            format!("{second:.1}, ours alone"),
+            ratios.cell("first", first, 1),
+            ratios.cell("peak", peaks, 0)
+        ])
     );
     let k = ratios.cell("k", (our_k, their_k), 1);
-    println!("| the route `/k` for that contract | – | – | {k} | – |");
+    println!(
+        "{}",
+        json!(["the route `/k` for that contract", "–", "–", k, "–"])
+    );
     Ok(())
 }
 

@@ -59,7 +59,15 @@ pub(crate) async fn run(rounds: u32, quick: bool) -> anyhow::Result<Value> {
     let k = if quick { 13 } else { 16 };
     let long = subject(fixture("workload")?, json!({"k": k}), json!({"start": 7}));
 
-    println!("| one thread / the last release | Pasta | BN254 | BLS12-381 |\n|---|---|---|---|");
+    println!(
+        "{}",
+        json!([
+            "one thread / the last release",
+            "Pasta",
+            "BN254",
+            "BLS12-381"
+        ])
+    );
     let mut line = json!({"bench": "release"});
     let (mut fastest, mut others) = ((f64::MAX, ""), 0_f64);
     for name in Arithmetic::all().into_iter().map(Arithmetic::name) {
@@ -74,7 +82,15 @@ pub(crate) async fn run(rounds: u32, quick: bool) -> anyhow::Result<Value> {
         let bn254 = ours / theirs;
         drop(nodes);
         let bls = midnight_request(&programs, name, rounds).await?;
-        println!("| `{name}` | {pasta:.2} | {bn254:.2} | {bls:.2} |");
+        println!(
+            "{}",
+            json!([
+                format!("`{name}`"),
+                format!("{pasta:.2}"),
+                format!("{bn254:.2}"),
+                format!("{bls:.2}")
+            ])
+        );
         others = others.max(bn254).max(bls);
         if name == "fma" {
             line["pasta_fma"] = rounded(pasta).into();
@@ -101,8 +117,8 @@ pub(crate) async fn run(rounds: u32, quick: bool) -> anyhow::Result<Value> {
         line["warm_task_k18"] = rounded(ours / theirs).into();
     }
     let figure = |name: &str| line[name].as_f64().unwrap_or(f64::NAN);
-    println!(
-        "\nOf {STARTS} starts, {} chose `{}`. A long task amid small ones took {:.2} of its time alone; in the last \
+    let sentence = format!(
+        "Of {STARTS} starts, {} chose `{}`. A long task amid small ones took {:.2} of its time alone; in the last \
          release {:.2}. Beside that release, a warm task at k = 18 took {:.2} of the time, and a long queue had {:.2} \
          of the rate.",
         line["starts"],
@@ -112,6 +128,7 @@ pub(crate) async fn run(rounds: u32, quick: bool) -> anyhow::Result<Value> {
         figure("warm_task_k18"),
         figure("queue_rate"),
     );
+    println!("{}", json!(sentence));
     Ok(line)
 }
 

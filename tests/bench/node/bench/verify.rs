@@ -76,10 +76,14 @@ pub(crate) async fn run(requests: usize) -> anyhow::Result<Value> {
         eprintln!("{plugin}: {:.3?}", column.figures);
         columns.push(column);
     }
-    println!("| | `{}` |\n|---|---|---|", PLUGINS.join("` | `"));
+    let [one, other] = PLUGINS.map(|plugin| format!("`{plugin}`"));
+    println!("{}", json!(["", one, other]));
     for (name, places, text) in ROWS {
         if let [Some(one), Some(other)] = [0, 1].map(|at| columns[at].figure(name)) {
-            println!("| {text} | {one:.places$} | {other:.places$} |");
+            println!(
+                "{}",
+                json!([text, format!("{one:.places$}"), format!("{other:.places$}")])
+            );
         }
     }
     let both = |name: &'static str| columns.iter().filter_map(move |it| it.figure(name));
@@ -140,9 +144,10 @@ async fn memory(cluster: &Cluster, columns: &[Column], requests: usize) -> anyho
         eprintln!("{mib:.1} MiB after {answered} requests");
     }
     let [first, .., last] = sizes;
-    println!(
-        "\nA gateway with its verifiers has {last:.0} MiB after {answered} requests, and had {first:.0} MiB after a tenth of them."
+    let sentence = format!(
+        "A gateway with its verifiers has {last:.0} MiB after {answered} requests, and had {first:.0} MiB after a tenth of them."
     );
+    println!("{}", json!(sentence));
     Ok(rounded(last / first))
 }
 

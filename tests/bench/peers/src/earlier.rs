@@ -20,8 +20,15 @@ pub fn compare(folder: &Path, program: &Path, cases: &[&Case]) -> anyhow::Result
     let judge = side::backends(folder, ProverKind::Aureole)?;
     let cores = std::thread::available_parallelism()?.get();
     let arithmetic = Arithmetic::fastest().name();
-    println!("| circuit, with `{arithmetic}` | this build, s | earlier, s | ratio |");
-    println!("|---|---:|---:|---:|");
+    println!(
+        "{}",
+        json!([
+            format!("circuit, with `{arithmetic}`"),
+            "this build, s",
+            "earlier, s",
+            "ratio"
+        ])
+    );
     let mut ratios = json!({});
     for case in cases {
         case.write(folder)?;
@@ -54,8 +61,13 @@ pub fn compare(folder: &Path, program: &Path, cases: &[&Case]) -> anyhow::Result
         let [ours, earlier] = fastest;
         let ratio = ours / earlier;
         println!(
-            "| `{}` | {ours:.3} | {earlier:.3} | {ratio:.2} |",
-            case.name
+            "{}",
+            json!([
+                format!("`{}`", case.name),
+                format!("{ours:.3}"),
+                format!("{earlier:.3}"),
+                format!("{ratio:.2}")
+            ])
         );
         ratios[case.name] = ratio.into();
     }

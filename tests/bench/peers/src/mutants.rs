@@ -52,8 +52,16 @@ pub fn run(folder: &Path, seed: u64) -> anyhow::Result<()> {
         ("SHA-256 by `Table16`", subjects::sha256()?, [40, 40]),
     ];
     println!(
-        "| circuit | copies | selector rows | polynomials | lookups | all, with `audit.toml` | unchanged: findings (places) |\n\
-         |---|---|---|---|---|---|---|"
+        "{}",
+        json!([
+            "circuit",
+            "copies",
+            "selector rows",
+            "polynomials",
+            "lookups",
+            "all, with `audit.toml`",
+            "unchanged: findings (places)"
+        ])
     );
     let (mut mix, mut alarms, mut slowest) = (Vec::new(), Vec::new(), 0_f64);
     let with_file = |it: &Verdict| it.is_reported || it.has_more_free_cells;
@@ -72,11 +80,9 @@ pub fn run(folder: &Path, seed: u64) -> anyhow::Result<()> {
         );
         cells.push(fraction(kinds.iter().flatten().map(with_file)));
         let places: u64 = before.findings.iter().map(|it| it.count).sum();
-        println!(
-            "| {title} | {} | {} ({places}) |",
-            cells.join(" | "),
-            before.findings.len()
-        );
+        cells.insert(0, (*title).to_owned());
+        cells.push(format!("{} ({places})", before.findings.len()));
+        println!("{}", json!(cells));
         alarms.push(before.findings.len());
         mix.extend(kinds.into_iter().flatten().filter(|_| at < MIX));
         if at <= MIX {
@@ -100,10 +106,11 @@ pub fn run(folder: &Path, seed: u64) -> anyhow::Result<()> {
         "time": slowest,
     });
     let [reported, saved] = ["reported", "with_file"].map(|it| figures[it].as_f64().unwrap_or(0.0));
-    println!(
-        "\nIn the first three circuits, the rules report {reported:.0}% of the mutants of seed {seed}, or {saved:.0}% with \
-         `audit.toml`. Up to ECDSA, they take at most {slowest:.2} of a proof's time.\n{figures}"
+    let sentence = format!(
+        "In the first three circuits, the rules report {reported:.0}% of the mutants of seed {seed}, or {saved:.0}% with \
+         `audit.toml`. Up to ECDSA, they take at most {slowest:.2} of a proof's time."
     );
+    println!("{}\n{figures}", json!(sentence));
     Ok(())
 }
 

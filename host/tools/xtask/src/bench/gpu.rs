@@ -1,6 +1,5 @@
 //! `cargo xtask bench gpu`: a folder whose one command measures a GPU, and the tables of its figures.
 
-use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
@@ -10,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::page::promises::{Promise, Target, Way, promise};
 use super::page::{self, Page};
-use super::{provers, stamp::Stamp};
+use super::{markdown, provers, stamp::Stamp};
 use crate::{modules::copy, ptx, shell};
 
 const BUILD: &str = "target/gpu-bench";
@@ -166,29 +165,40 @@ fn tables(figures: &Value) -> anyhow::Result<(String, Value)> {
         let mut all = figures["circuits"].as_array().into_iter().flatten();
         all.find(|row| row["name"] == name).unwrap_or(&Value::Null)
     };
-    let mut text = String::from(
-        "| circuit | on the card, ms | `halo2-axiom-gpu`, ms | ratio | without tables, ms | on the processor, ms | GiB: ours / without tables / the peer's |\n\
-         |---|---:|---:|---:|---:|---:|---:|\n",
-    );
+    let mut rows = Vec::new();
     let mut worst = 0_f64;
     for (name, title) in TITLES {
         let of = |field: &str, unit: f64| anyhow::Ok(number(&circuit(name)[field])? / unit);
         let (ms, gib) = (1e-3, f64::from(1 << 30));
         let (ours, peer) = (of("card", ms)?, of("peer", ms)?);
         worst = worst.max(ours / peer);
-        writeln!(
-            text,
-            "| {title} | {ours:.0} | {peer:.0} | **{:.2}** | {:.0} | {:.0} | {:.1} / {:.1} / {:.1} |",
-            ours / peer,
-            of("card_without_tables", ms)?,
-            of("processor", ms)?,
+        let memory = [
             of("card_bytes", gib)?,
             of("card_bytes_without_tables", gib)?,
             of("peer_bytes", gib)?,
-        )?;
+        ];
+        rows.push(vec![
+            title.to_owned(),
+            format!("{ours:.0}"),
+            format!("{peer:.0}"),
+            format!("**{:.2}**", ours / peer),
+            format!("{:.0}", of("card_without_tables", ms)?),
+            format!("{:.0}", of("processor", ms)?),
+            memory.map(|gib| format!("{gib:.1}")).join(" / "),
+        ]);
     }
+    let headings = [
+        "circuit",
+        "on the card, ms",
+        "`halo2-axiom-gpu`, ms",
+        "ratio",
+        "without tables, ms",
+        "on the processor, ms",
+        "GiB: ours / without tables / the peer's",
+    ];
+    let proofs = markdown::table(&headings, &rows);
 
-    text += "\n| through a node | with the card | without | ratio |\n|---|---:|---:|---:|\n";
+    let mut rows = Vec::new();
     let mut ratios = Vec::new();
     for (title, pointer) in [
         ("eight ECDSA signatures, tasks a second", "/tasks_a_second"),
@@ -206,25 +216,27 @@ fn tables(figures: &Value) -> anyhow::Result<(String, Value)> {
             )
         };
         let (card, processor) = (of("card")?, of("processor")?);
-        writeln!(
-            text,
-            "| {title} | {card:.2} | {processor:.2} | {:.2} |",
-            card / processor
-        )?;
+        let cells = [card, processor, card / processor].map(|figure| format!("{figure:.2}"));
+        rows.push([&[title.to_owned()][..], &cells].concat());
         ratios.push(card / processor);
     }
+    let tasks = markdown::table(
+        &["through a node", "with the card", "without", "ratio"],
+        &rows,
+    );
 
-    text += "\n| small circuit | on the card, ms | on the processor, ms |\n|---|---:|---:|\n";
+    let mut rows = Vec::new();
     for row in figures["small_circuits"].as_array().into_iter().flatten() {
         let (card, processor) = (number(&row["card"])?, number(&row["processor"])?);
         let name = row["name"].as_str().unwrap_or_default();
-        writeln!(
-            text,
-            "| `{name}` | {:.1} | {:.1} |",
-            1e3 * card,
-            1e3 * processor
-        )?;
+        let [card, processor] = [card, processor].map(|seconds| format!("{:.1}", 1e3 * seconds));
+        rows.push(vec![format!("`{name}`"), card, processor]);
     }
+    let small = markdown::table(
+        &["small circuit", "on the card, ms", "on the processor, ms"],
+        &rows,
+    );
+    let text = [proofs, tasks, small].join("\n");
     let (ecdsa, largest) = (circuit("ecdsa-18"), circuit("base-22"));
     let line = json!({
         "bench": "gpu",

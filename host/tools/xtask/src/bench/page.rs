@@ -10,7 +10,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use serde_json::Value;
 
-use super::provers;
+use super::{markdown, provers};
 use promises::{LEAD, PROMISES, Promise, Target};
 
 /// The page, relative to the workspace.
@@ -154,33 +154,35 @@ impl Page {
 
     /// All figures as one table in Markdown.
     pub(super) fn table(&self) -> String {
-        let mut table =
-            "| bench | figure | measured | target | met |\n|---|---|---|---|---|\n".to_owned();
-        for row in &self.rows {
-            let _ = writeln!(
-                table,
-                "| `{}` | {} | {} | {} | {} |",
-                row.promise.bench,
-                row.promise.what,
+        let rows = self.rows.iter().map(|row| {
+            let Promise {
+                bench,
+                what,
+                target,
+                ..
+            } = row.promise;
+            vec![
+                format!("`{bench}`"),
+                what.to_string(),
                 row.shown(),
-                row.promise.target.shown(),
-                row.verdict()
-            );
-        }
-        table
+                target.shown(),
+                row.verdict().to_owned(),
+            ]
+        });
+        markdown::table(
+            &["bench", "figure", "measured", "target", "met"],
+            &Vec::from_iter(rows),
+        )
     }
 
     /// A bench's section of the platform's page: a link to its method, when it was measured, and its figures.
     fn section(&self, bench: &str, line: &Value) -> String {
-        let mut text = format!(
-            "[Method](README.md#{bench}). {}\n\n| figure | measured | how |\n|---|---|---|\n",
-            measured(line)
-        );
-        for row in &self.rows {
+        let rows = self.rows.iter().map(|row| {
             let Promise { what, way, .. } = row.promise;
-            let _ = writeln!(text, "| {what} | {} | {} |", row.shown(), way.shown());
-        }
-        text
+            vec![what.to_string(), row.shown(), way.shown().to_string()]
+        });
+        let table = markdown::table(&["figure", "measured", "how"], &Vec::from_iter(rows));
+        format!("[Method](README.md#{bench}). {}\n\n{table}", measured(line))
     }
 
     /// Prints a bench's figures, and writes whether they meet their targets.

@@ -122,13 +122,14 @@ fn title(row: &Value) -> String {
 
 /// A table with a row for each circuit.
 fn table(rows: &[Value], headings: &str, cells: &dyn Fn(&Value) -> String) -> String {
-    let head = format!(
-        "| circuit | {headings} |\n|---|{}\n",
-        "---:|".repeat(headings.split('|').count())
-    );
-    rows.iter().fold(head, |table, row| {
-        format!("{table}| {} | {} |\n", title(row), cells(row))
-    })
+    let split = |cells: String| Vec::from_iter(cells.split(" | ").map(str::to_owned));
+    let rows = rows
+        .iter()
+        .map(|row| split(format!("{} | {}", title(row), cells(row))));
+    super::markdown::table(
+        &split(format!("circuit | {headings}")),
+        &Vec::from_iter(rows),
+    )
 }
 
 fn number(value: &Value) -> String {

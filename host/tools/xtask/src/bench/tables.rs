@@ -1,4 +1,4 @@
-//! The benches whose programs print a table in Markdown. A run puts that table into its page, and its
+//! The benches whose programs print the rows of a table. A run puts that table into its page, and its
 //! verdicts into the page of targets.
 
 mod targets;
@@ -147,7 +147,7 @@ impl Table {
         if let Some(earlier) = earlier {
             earlier.run(workspace, setup)?;
         }
-        let (table, line) = super::printed(&mut self.program(workspace, setup)?)?;
+        let (table, line) = super::with_table(&mut self.program(workspace, setup)?)?;
         if let Self::Midnight { circuits: only, .. }
         | Self::Circom { circuits: only, .. }
         | Self::Calls { rows: only }
