@@ -11,8 +11,8 @@ use crate::{
 
 /// The level of this build. It rises with a release that adds a command, or a field or a variant
 /// inside a command or a record, or that changes what a command does. The first
-/// release has 2. An empty ledger has 0, because old logs replay from there. A new cluster's first
-/// command raises it.
+/// release has 2. An empty ledger has 0, because old logs replay from there. A new cluster raises
+/// it before it does any work.
 pub const LEVEL: u32 = 18;
 
 /// The level of 0.2.0, the oldest release that may run beside this one. Below it a leader serves neither callers nor

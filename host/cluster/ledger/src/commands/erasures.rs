@@ -26,7 +26,7 @@ pub struct EraseTask {
     /// When the command was proposed.
     #[n(2)]
     pub now: Millis,
-    /// The caller to record in the audit log. Below level 15 there is none, and no entry.
+    /// The caller to record in the audit log. The ledger writes no entry without one, as below level 15.
     #[n(3)]
     pub actor: Option<String>,
 }

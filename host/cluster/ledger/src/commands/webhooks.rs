@@ -20,7 +20,7 @@ pub struct CreateWebhook {
     /// The subscription; it begins without missed events and without a status.
     #[n(0)]
     pub webhook: WebhookRecord,
-    /// The caller to record in the audit log. Below level 15 there is none, and no entry.
+    /// The caller to record in the audit log. The ledger writes no entry without one, as below level 15.
     #[n(1)]
     pub actor: Option<String>,
 }
@@ -38,7 +38,7 @@ pub struct DeleteWebhook {
     /// When the command was proposed; 0 if it has no actor.
     #[n(2)]
     pub now: Millis,
-    /// The caller to record in the audit log. Below level 15 there is none, and no entry.
+    /// The caller to record in the audit log. The ledger writes no entry without one, as below level 15.
     #[n(3)]
     pub actor: Option<String>,
 }
@@ -59,7 +59,7 @@ pub struct ChangeWebhook {
     /// When the command was proposed.
     #[n(3)]
     pub now: Millis,
-    /// The caller to record in the audit log. Below level 15 there is none, and no entry.
+    /// The caller to record in the audit log. The ledger writes no entry without one, as below level 15.
     #[n(4)]
     pub actor: Option<String>,
 }
